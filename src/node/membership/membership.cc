@@ -387,14 +387,22 @@ void Membership::judge(const Request& request, const Response& response) {
 
 // The end.
 
+bool Membership::reaches_active_controller() const {
+    if (quorum_.active_controller() == self_) return true;
+    const auto line = lines_.find(quorum_.active_controller());
+    return line != lines_.end() && line->second.connection && !line->second.connection->has_ended();
+}
+
 Task<> Membership::hand_over(Duration limit) {
     if (epoch_.value() < 0 || !live_ || alone_) co_return;
     leaving_ = true;
     beat_now();
-    const Instant began = ports_.runtime.now();
-    const Instant deadline = began + limit;
+    Instant reached = ports_.runtime.now();
+    const Instant deadline = reached + limit;
     while (!may_stop_ && ports_.runtime.now() < deadline) {
-        if (ports_.runtime.now() - std::max(began, last_judged_) >= kNoController) co_return;
+        // With many partitions, the controller takes seconds to respond.
+        if (reaches_active_controller()) reached = ports_.runtime.now();
+        if (ports_.runtime.now() - std::max(reached, last_judged_) >= kNoController) co_return;
         auto changed = changed_.wait();
         (void)co_await with_deadline(ports_.runtime, changed, ports_.runtime.now() + kHurry);
     }

@@ -126,6 +126,7 @@ private:
     Task<Status> connect(Line& line);
     /// A node whose disk hangs does not learn who is active.
     [[nodiscard]] bool asks_around() const { return wants_fence_ && !is_fenced_for_disk_; }
+    [[nodiscard]] bool reaches_active_controller() const;
     [[nodiscard]] bool is_known_to(BrokerId controller, const Line& line) const;
     Task<Status> ping(Line& line);
     [[nodiscard]] Duration answer_limit() const;

@@ -129,7 +129,7 @@ Task<> MetadataApplier::run(std::move_only_function<void()> on_applied) {
         if (applied) applied = co_await partitions_.apply(image, std::move(next.changes));
         if (!applied) {
             lifecycle_.fail_with(applied.error());
-            co_return;
+            break;
         }
         applied_end_ = image->end;
         applied_.notify_all();
@@ -138,6 +138,7 @@ Task<> MetadataApplier::run(std::move_only_function<void()> on_applied) {
         lifecycle_.retries().stir();
         on_applied();
     }
+    if (pass) co_await partitions_.resign();
 }
 
 Task<Status> MetadataApplier::show_committed() {

@@ -490,6 +490,13 @@ Task<> PartitionManager::forget_topics(std::set<std::string> names) {
     }
 }
 
+Task<> PartitionManager::resign() {
+    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
+        auto work = [](broker::Shard& there) { return resign_replicated(there); };
+        (void)co_await control_.on(ShardIndex{index}, std::move(work));
+    }
+}
+
 /// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
 Task<> PartitionManager::close() {
     is_closing_ = true;

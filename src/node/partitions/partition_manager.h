@@ -54,6 +54,9 @@ public:
     Task<Status> apply(metadata::ImagePtr image, metadata::MetadataChanges changes);
     /// Between two applies: deletes these logs and makes them anew, where the leader epoch is still that one.
     Task<> recreate(std::map<broker::PartitionKey, LeaderEpoch> logs);
+    /// After the last apply. No follower will fetch and no ISR will shrink any more, so requests that wait
+    /// for either fail now. Otherwise the shutdown would last as long as their timeouts.
+    Task<> resign();
     /// Returns when no work on files is left; those that wait for space have to be told before.
     Task<> close();
     /// A log is in another directory now.

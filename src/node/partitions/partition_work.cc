@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/time_slice.h"
+#include "config/node_facts.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/fan_out.h"
 
@@ -129,6 +131,25 @@ Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes)
     for (RoleChange& change : changes) {
         change_role(shard, change);
         if (++changed % kWorksInTurn == 0) co_await shard.runtime().yield();
+    }
+    co_return Status();
+}
+
+Task<Status> resign_replicated(broker::Shard& shard) {
+    const auto& partitions = shard.partitions().all();
+    TimeSlice slice(shard.runtime());
+    for (auto at = partitions.begin(); at != partitions.end();) {
+        const broker::PartitionKey key = at->first;
+        replication::Partition& partition = *at->second;
+        replication::Leadership leadership = partition.leadership();
+        const bool needs_followers =
+            leadership.in_sync_replicas.size() > 1 || partition.replicas().proposal();
+        if (leadership.leader == shard.services().node.id && needs_followers) {
+            leadership.leader = kNoBroker;
+            partition.apply(leadership, partition.config());
+        }
+        if (slice.is_over()) co_await slice.yield();
+        at = partitions.upper_bound(key);
     }
     co_return Status();
 }

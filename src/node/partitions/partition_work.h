@@ -48,6 +48,8 @@ struct FileWork {
 };
 
 Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes);
+/// Stops leading the partitions that cannot commit without a follower.
+Task<Status> resign_replicated(broker::Shard& shard);
 /// What goes wrong with one log is said, and holds up no other. Returns those that are to be tried again: logs that
 /// need space to be opened, for indexes that a crash took.
 Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works);

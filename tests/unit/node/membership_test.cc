@@ -37,6 +37,8 @@ struct Cluster {
     ErrorCode registration = ErrorCode::none;
     int registrations = 0;
     bool may_stop = false;
+    /// No response is sent before.
+    Instant busy_until;
 };
 
 /// The controller listener of another node.
@@ -79,6 +81,8 @@ private:
             std::vector<Buffer> frames;
             if (!bytes || !reader.feed(*bytes, frames)) co_return;
             for (const Buffer& frame : frames) {
+                if (ports_.runtime.now() < cluster_.busy_until)
+                    (void)co_await ports_.runtime.sleep_until(cluster_.busy_until);
                 const Status written = co_await line.stream->write(answer(frame, line));
                 if (!written) co_return;
             }
@@ -266,6 +270,18 @@ TEST_F(MembershipTest, HandingOverEndsWhenTheControllerLetsTheBrokerStop) {
     EXPECT_LT(bench_.runtime().now() - began, 6s);
     EXPECT_TRUE(first_.heartbeats.back().want_shut_down);
     bench_.run(membership_.close());
+}
+
+TEST_F(MembershipTest, HandingOverWaitsForAControllerThatMovesManyPartitions) {
+    ASSERT_TRUE(enter());
+    begin_beating();
+    show_live();
+    pass(1s);
+    cluster_.may_stop = true;
+    cluster_.busy_until = bench_.runtime().now() + 1800ms;
+    bench_.run(membership_.hand_over(5s));
+    EXPECT_GE(bench_.runtime().now(), cluster_.busy_until);
+    EXPECT_FALSE(log_.has("timed out"));
 }
 
 TEST_F(MembershipTest, WithoutAControllerNothingIsHandedOver) {

@@ -234,5 +234,22 @@ TEST_F(StaleLeader, OnlyTheLeaderJudgesTheFirstSequenceOfATransaction) {
     EXPECT_EQ(write_second_batch(kLeader), ErrorCode::out_of_order_sequence_number);
 }
 
+TEST_F(StaleLeader, AShutdownDoesNotWaitForRecordsThatNoFollowerWillFetch) {
+    ASSERT_TRUE(settings_.set("controlled.shutdown.enable", "false", Settings::Source::file));
+    begin({kLeader, kFollower}, "2", "30000");
+    process(kFollower).pause();
+    RawClient producer(laptop_.ports(0), {host(kLeader), 9092});
+    ASSERT_TRUE(run(producer.connect()));
+    auto request = produce_request(9, "t", {}, 0, batch_of({"in flight"}));
+    request.timeout_ms = 120'000;
+    ASSERT_TRUE(run(producer.send(protocol::request_frame(1, "raw", 9, request))));
+    world_.run_for(100ms);
+
+    const Duration began = world_.now();
+    shut_down(kLeader);
+    EXPECT_LT(world_.now() - began, 5s);
+    producer.close();
+}
+
 }  // namespace
 }  // namespace ottla::test
