@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "io/posix_error.h"
@@ -156,8 +157,20 @@ Status space_of(FileSystemOp& op) {
     return {};
 }
 
+/// False for a content that is not short.
+bool has_content(const std::string& path, std::string_view content) {
+    std::array<char, 256> found{};
+    if (content.size() >= found.size()) return false;
+    const Descriptor file(path, O_RDONLY | kWithoutWaiting);
+    const ssize_t size = file.is_open() ? ::pread(file.get(), found.data(), found.size(), 0) : -1;
+    return size >= 0 && std::string_view(found.data(), static_cast<size_t>(size)) == content;
+}
+
 Status put_file(const FileSystemOp& op) {
-    const Descriptor file(op.path, O_WRONLY | O_CREAT | O_TRUNC | kWithoutWaiting);
+    // A replay puts thousands of files that are there already. Freeing a block can take
+    // milliseconds, so they are overwritten in place.
+    const int empties = has_content(op.path, op.content.text()) ? 0 : O_TRUNC;
+    const Descriptor file(op.path, O_WRONLY | O_CREAT | empties | kWithoutWaiting);
     if (!file.is_open()) return path_failure("open", op.path);
     for (size_t done = 0; done < op.content.size();) {
         const ssize_t written =

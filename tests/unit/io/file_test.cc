@@ -46,6 +46,33 @@ INSTANTIATE_TEST_SUITE_P(All,
                                            file_contract_cases().end()),
                          [](const auto& one) { return std::string(one.param.name); });
 
+Task<int> put_text(FileSystem& files, std::string path, std::string text) {
+    const Status put = co_await files.put(std::move(path), Buffer::copy_of(text));
+    co_return put ? 0 : 1;
+}
+
+TEST(RealFiles, PuttingTheSameContentAgainFreesNoBlocks) {
+    const TemporaryDirectory directory;
+    const std::string path = directory.path() + "/file";
+    const auto put = [&path](std::string text) {
+        Process process;
+        process.run(put_text(process.on(0).files, path, std::move(text)));
+        struct stat about{};
+        EXPECT_EQ(::stat(path.c_str(), &about), 0);
+        return about;
+    };
+    constexpr off_t kReserved = 1 << 20;
+    put("content");
+    const int descriptor = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+    const int reserved = ::fallocate(descriptor, FALLOC_FL_KEEP_SIZE, 0, kReserved);
+    ::close(descriptor);
+    if (reserved != 0) GTEST_SKIP() << "the file system cannot reserve blocks";
+
+    EXPECT_GE(put("content").st_blocks * 512, kReserved);
+    EXPECT_EQ(put("con").st_size, 3);
+    EXPECT_EQ(put("").st_size, 0);
+}
+
 // ---- full disks -------------------------------------------------------------------------------
 
 /// A file system of one mebibyte; where mounting is not allowed, a limit on file sizes that acts alike.
