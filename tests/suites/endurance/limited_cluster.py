@@ -95,6 +95,10 @@ class LimitedCluster(LocalCluster):
 
     def __exit__(self, *_):
         with self.groups:
+            # Removing one node's directories takes minutes, in which the others would keep the disk busy.
+            for node in self.nodes:
+                if node.process is not None:
+                    node.kill()
             super().__exit__(None)
 
     def running(self):
