@@ -25,6 +25,7 @@ namespace {
 
 constexpr uint64_t kMostProperties = 64ULL * 1024;
 constexpr uint64_t kMostCheckpoint = 256ULL * 1024 * 1024;
+constexpr size_t kMaxRemovalsBeforeStart = 32;
 constexpr uint64_t kMuchSpace = 1024ULL * 1024 * 1024;
 
 std::string clean_shutdown_text(BrokerEpoch epoch) {
@@ -41,6 +42,15 @@ BrokerEpoch parse_clean_shutdown(std::string_view text) {
 /// The next start tries again.
 Task<> remove_files(FileSystem& files, std::vector<std::string> paths) {
     for (const std::string& path : paths) std::ignore = co_await remove_file(files, path);
+}
+
+/// Ends early when the owner drops `paths`. The next start tries again.
+Task<> remove_directories(FileSystem& files, std::weak_ptr<std::vector<std::string>> paths) {
+    while (const auto left = paths.lock()) {
+        if (left->empty()) co_return;
+        std::ignore = co_await remove_log_directory(files, left->back());
+        left->pop_back();
+    }
 }
 
 }  // namespace
@@ -422,17 +432,34 @@ std::vector<LogCheckpoint> LogDirectory::checkpoints_of_found() const {
     return all;
 }
 
-/// Directories of deleted logs whose files a crash left.
+/// Directories of deleted logs that a crash or a shutdown left. Many of them do not delay the start,
+/// unless their space may be needed.
 Task<Status> LogDirectory::remove_leftovers() {
     CO_TRY(const auto entries, co_await ports_.files.list(path_));
+    std::vector<std::string> paths;
     TimeSlice slice(ports_.runtime);
     for (const DirectoryEntry& entry : entries) {
         if (slice.is_over()) co_await slice.yield();
         if (entry.name.starts_with(kDroppedPrefix)) dropped_.insert(file(entry.name));
         const auto name = entry.is_directory ? parse_log_directory(entry.name) : std::nullopt;
         if (!name || name->kind != LogDirectoryKind::deleted) continue;
-        CO_TRY_STATUS(co_await remove_log_directory(ports_.files, file(entry.name)));
+        if (entry.name == deleted_directory_name(name->log, 0)) {
+            // The next replay may need this name again.
+            CO_TRY_STATUS(co_await remove_log_directory(ports_.files, file(entry.name)));
+        } else {
+            paths.push_back(file(entry.name));
+        }
     }
+    if (paths.size() > kMaxRemovalsBeforeStart) {
+        CO_TRY(const DiskSpace space, co_await ports_.files.space(path_));
+        if (space.free >= kMuchSpace) {
+            leftovers_ = std::make_shared<std::vector<std::string>>(std::move(paths));
+            ports_.runtime.spawn(remove_directories(ports_.files, leftovers_));
+            co_return Status();
+        }
+    }
+    for (const std::string& path : paths)
+        CO_TRY_STATUS(co_await remove_log_directory(ports_.files, path));
     co_return Status();
 }
 
@@ -491,6 +518,7 @@ Task<Status> LogDirectory::drop_copies() {
 Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
                                  BrokerEpoch broker_epoch,
                                  std::optional<MetadataEnd> metadata) {
+    leftovers_.reset();
     CO_TRY_STATUS(co_await write_checkpoints(std::move(logs)));
     CO_TRY_STATUS(co_await drop_copies());
     // The journals are gone for certain before anything says that this was a clean stop.

@@ -154,6 +154,8 @@ private:
     std::vector<Damage> damage_;
     /// Journal files that nobody needs.
     std::set<std::string> dropped_;
+    /// Directories of deleted logs, which a background task removes until close().
+    std::shared_ptr<std::vector<std::string>> leftovers_;
     KnownLogs known_;
     /// From replay to finish_recovery.
     std::unique_ptr<Recovery> recovery_;

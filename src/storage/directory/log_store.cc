@@ -31,6 +31,8 @@ struct StoreParts {
     /// Of moves that ended without erasing: copies for the next start, and what a failed directory has.
     std::vector<std::unique_ptr<Log>> rests;
     Event move_ended{ports.runtime};
+    /// The node shuts down. This comes before `closing`.
+    bool is_stopping = false;
     bool closing = false;
     /// What the logs ended at, after close.
     std::map<std::string, std::vector<LogCheckpoint>> closed;
@@ -201,7 +203,8 @@ Task<Status> LogStore::delete_log(Log& log) {
     FileSystem& files = own.directory().files();
     CO_TRY(const auto gone, co_await erase_log(own));
     parts_->logs.erase(name);
-    if (!gone) co_return Status();
+    // Thousands of deletions may be queued, and the next start removes what they leave.
+    if (!gone || parts_->is_stopping) co_return Status();
     co_return co_await remove_log_directory(files, *gone);
 }
 
@@ -380,6 +383,7 @@ void LogStore::take_offline(const std::string& log_dir, const Error& why) {
 }
 
 void LogStore::stop_waiting_for_space() {
+    parts_->is_stopping = true;
     for (auto& [path, directory] : parts_->directories) directory->stop_waiting_for_space();
 }
 

@@ -63,6 +63,32 @@ TEST(Deletion, RenamesToDeleteAndACrashAtAnyEventBehindItIsFinishedByTheNextStar
     EXPECT_GT(renamed, 3U);
 }
 
+TEST(Deletion, ManyOfThemDelayNeitherAShutdownNorTheNextStart) {
+    constexpr size_t kLogs = 300;
+    StoreBench bench(1);
+    bench.start();
+    for (size_t i = 0; i < kLogs; ++i) bench.create("t", static_cast<int32_t>(i));
+    bench.clean_stop();
+    bench.start();
+    const auto left = [&bench] { return count_files(bench, "-delete/partition.metadata"); };
+
+    bench.store->stop_waiting_for_space();
+    for (Log* const log : bench.store->logs())
+        ASSERT_TRUE(bench.bench.run(bench.store->delete_log(*log)));
+    bench.clean_stop();
+    EXPECT_EQ(left(), kLogs);
+
+    bench.start();
+    EXPECT_TRUE(bench.store->logs().empty());
+    bench.clean_stop();
+    bench.run_for(60s);
+    EXPECT_GT(left(), 0U) << "the removal ends with the shutdown";
+
+    bench.start();
+    bench.run_for(60s);
+    EXPECT_EQ(count_files(bench, "-delete"), 0U);
+}
+
 /// Its log's lane is held, so nothing leaves the journal.
 class FullJournal : public testing::Test {
 protected:
