@@ -17,6 +17,9 @@
 namespace ottla::storage {
 
 struct StoreParts {
+    /// Freeing blocks can be slow, and more removals would delay reads and flushes on the I/O threads.
+    static constexpr int64_t kMaxFolderRemovals = 16;
+
     Ports ports;
     StorageSettings settings;
     StoreObserver* observer = nullptr;
@@ -31,6 +34,7 @@ struct StoreParts {
     /// Of moves that ended without erasing: copies for the next start, and what a failed directory has.
     std::vector<std::unique_ptr<Log>> rests;
     Event move_ended{ports.runtime};
+    Budget folder_removals{ports.runtime, kMaxFolderRemovals};
     /// The node shuts down. This comes before `closing`.
     bool is_stopping = false;
     bool closing = false;
@@ -203,9 +207,14 @@ Task<Status> LogStore::delete_log(Log& log) {
     FileSystem& files = own.directory().files();
     CO_TRY(const auto gone, co_await erase_log(own));
     parts_->logs.erase(name);
+    if (!gone) co_return Status();
+    Budget& removals = parts_->folder_removals;
+    if (!removals.try_take(1)) CO_TRY_STATUS(co_await removals.take(1));
     // Thousands of deletions may be queued, and the next start removes what they leave.
-    if (!gone || parts_->is_stopping) co_return Status();
-    co_return co_await remove_log_directory(files, *gone);
+    Status removed;
+    if (!parts_->is_stopping) removed = co_await remove_log_directory(files, *gone);
+    removals.give_back(1);
+    co_return removed;
 }
 
 Log* LogStore::find(const TopicPartition& name) const {

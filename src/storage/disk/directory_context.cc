@@ -19,6 +19,7 @@ DirectoryContext::DirectoryContext(ShardResources shard,
                listener,
                direct_writes),
       open_files_(settings().open_files),
+      sync_ended_(runtime()),
       capacity_changed_(runtime()),
       leaving_(runtime()),
       gate_(runtime()),
@@ -38,6 +39,25 @@ void DirectoryContext::fail_with(const Error& why) {
     if (error_) return;
     error_ = Error{ErrorCode::kafka_storage_error, why.detail};
     listener_.on_failure(*error_);
+}
+
+Task<Status> DirectoryContext::sync_entries() {
+    // A running sync may have missed the caller's change.
+    const uint64_t needed = syncs_started_ + 1;
+    while (syncs_ended_ < needed && !error_) {
+        if (syncs_started_ != syncs_ended_) {
+            CO_TRY_STATUS(co_await sync_ended_.wait());
+            continue;
+        }
+        ++syncs_started_;
+        const Status synced = co_await files().sync_directory(path());
+        if (!synced) fail_with(synced.error());
+        ++syncs_ended_;
+        CHECK(syncs_ended_ == syncs_started_, "one shared sync runs at a time");
+        sync_ended_.notify_all();
+    }
+    if (error_) co_return std::unexpected(*error_);
+    co_return Status();
 }
 
 void DirectoryContext::on_shortage() {

@@ -80,6 +80,10 @@ public:
     /// Something became durable, was flushed or synced, or the free space was measured.
     [[nodiscard]] Event& capacity_changed() { return capacity_changed_; }
 
+    /// Syncs the directory's entries as they are now. Callers that come during one sync share the next.
+    /// A failure takes the directory offline.
+    Task<Status> sync_entries();
+
     /// Direct I/O is used until a file refuses it.
     [[nodiscard]] bool takes_direct() const { return takes_direct_; }
     [[nodiscard]] bool writes_direct() const { return settings().direct_flush && takes_direct_; }
@@ -101,6 +105,9 @@ private:
     std::optional<Error> error_;
     DamageCounts damage_counts_;
     bool takes_direct_ = true;
+    uint64_t syncs_started_ = 0;
+    uint64_t syncs_ended_ = 0;
+    Event sync_ended_;
     Event capacity_changed_;
     Event leaving_;
     Gate gate_;

@@ -63,18 +63,57 @@ TEST(Deletion, RenamesToDeleteAndACrashAtAnyEventBehindItIsFinishedByTheNextStar
     EXPECT_GT(renamed, 3U);
 }
 
-TEST(Deletion, ManyOfThemDelayNeitherAShutdownNorTheNextStart) {
-    constexpr size_t kLogs = 300;
-    StoreBench bench(1);
-    bench.start();
-    for (size_t i = 0; i < kLogs; ++i) bench.create("t", static_cast<int32_t>(i));
-    bench.clean_stop();
-    bench.start();
-    const auto left = [&bench] { return count_files(bench, "-delete/partition.metadata"); };
+class ManyDeletions : public testing::Test {
+protected:
+    static constexpr size_t kLogs = 300;
 
+    ManyDeletions() {
+        bench.start();
+        for (size_t i = 0; i < kLogs; ++i) bench.create("t", static_cast<int32_t>(i));
+        bench.clean_stop();
+        bench.start();
+    }
+
+    /// Deletes all logs concurrently, and returns the number of successes.
+    size_t delete_all() {
+        std::vector<Task<Status>> deletions;
+        for (Log* const log : bench.store->logs())
+            deletions.push_back(bench.store->delete_log(*log));
+        const auto results = bench.bench.run(when_all(bench.ports().runtime, std::move(deletions)));
+        return static_cast<size_t>(
+            std::ranges::count_if(results, [](const Status& one) { return one.has_value(); }));
+    }
+    size_t left() { return count_files(bench, "-delete/partition.metadata"); }
+
+    StoreBench bench{1};
+};
+
+TEST_F(ManyDeletions, ShareTheirSyncsAndSurviveAPowerCut) {
     bench.store->stop_waiting_for_space();
-    for (Log* const log : bench.store->logs())
-        ASSERT_TRUE(bench.bench.run(bench.store->delete_log(*log)));
+    const uint64_t before = bench.bench.disk().operations();
+    ASSERT_EQ(delete_all(), kLogs);
+    // One rename each.
+    EXPECT_LT(bench.bench.disk().operations() - before, kLogs + kLogs / 4);
+    bench.power_cut(kNothing);
+    EXPECT_EQ(left(), kLogs);
+}
+
+TEST_F(ManyDeletions, AllFailIfTheSharedSyncFails) {
+    bench.bench.disk().plan({.of_file = false, .name_kind = FileSystemOp::Kind::sync_directory});
+    EXPECT_EQ(delete_all(), 0U);
+    bench.power_cut(kNothing);
+    bench.start();
+    EXPECT_TRUE(bench.store->logs().empty());
+}
+
+TEST_F(ManyDeletions, RemoveEveryFolder) {
+    ASSERT_EQ(delete_all(), kLogs);
+    EXPECT_EQ(count_files(bench, "/t-"), 0U);
+}
+
+TEST_F(ManyDeletions, AShutdownLeavesTheFoldersToTheBackgroundOfTheNextStart) {
+    bench.store->stop_waiting_for_space();
+    ASSERT_EQ(delete_all(), kLogs);
     bench.clean_stop();
     EXPECT_EQ(left(), kLogs);
 
