@@ -37,7 +37,7 @@ namespace detail {
 
 /// The frame of a spawned root: starts at once, destroys itself at its end.
 struct Root {
-    struct promise_type : Link {
+    struct promise_type : Link, CachedFrame {
         promise_type(Runtime& runtime, Task<>& task);
         Root get_return_object() const noexcept { return {}; }
         std::suspend_never initial_suspend() const noexcept { return {}; }

@@ -16,12 +16,13 @@
 #include <utility>
 
 #include "ottla/check.h"
+#include "ottla/frame_cache.h"
 
 namespace ottla {
 
 namespace detail {
 
-struct PromiseOfAnyTask {
+struct PromiseOfAnyTask : CachedFrame {
     std::coroutine_handle<> continuation = std::noop_coroutine();
 
     struct FinalAwaiter {
