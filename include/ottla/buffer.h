@@ -144,6 +144,7 @@ public:
     }
     void append(Chain other) {
         size_ += other.size_;
+        if (pieces_.empty()) pieces_.swap(other.pieces_);
         for (Buffer& piece : other.pieces_) pieces_.push_back(std::move(piece));
     }
     [[nodiscard]] size_t size() const { return size_; }

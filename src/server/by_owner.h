@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -41,10 +42,10 @@ public:
     }
     [[nodiscard]] std::map<ShardIndex, Group>& groups() { return groups_; }
 
-    /// `answers`: one list for each group, in the order of groups().
+    /// `answers`: one list for each group, in the order of groups(). They are moved from.
     template <class Answer>
     [[nodiscard]] std::vector<std::pair<Place, Answer>> with_places(
-        std::vector<std::vector<Answer>> answers) const {
+        std::span<std::vector<Answer>> answers) const {
         size_t count = 0;
         for (const auto& list : answers) count += list.size();
         std::vector<std::pair<Place, Answer>> placed;
@@ -64,6 +65,15 @@ private:
     size_t expected_ = 0;
 };
 
+template <class Service, class Item, class Work>
+auto call_to_owner(
+    const Context& context, Service& local, ShardIndex owner, std::vector<Item> items, Work call) {
+    auto work = [held = std::move(call), own = std::move(items)](Service& there) mutable {
+        return held(there, std::move(own));
+    };
+    return context.on(owner, local, std::move(work));
+}
+
 template <class Answer, class Service, class Item, class Work>
 std::vector<Task<std::vector<Answer>>> calls_to_owners(const Context& context,
                                                        Service& local,
@@ -71,12 +81,8 @@ std::vector<Task<std::vector<Answer>>> calls_to_owners(const Context& context,
                                                        Work call) {
     std::vector<Task<std::vector<Answer>>> calls;
     calls.reserve(asked.groups().size());
-    for (auto& [owner, group] : asked.groups()) {
-        auto work = [call, items = std::move(group.items)](Service& there) mutable {
-            return call(there, std::move(items));
-        };
-        calls.push_back(context.on(owner, local, std::move(work)));
-    }
+    for (auto& [owner, group] : asked.groups())
+        calls.push_back(call_to_owner(context, local, owner, std::move(group.items), call));
     return calls;
 }
 
@@ -86,15 +92,17 @@ Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
                                                 Service& local,
                                                 ByOwner<Item> asked,
                                                 Work call) {
-    auto calls = calls_to_owners<Answer>(context, local, asked, std::move(call));
-    std::vector<std::vector<Answer>> answers;
-    if (calls.size() == 1) {
-        answers.push_back(co_await std::move(calls.front()));
-    } else {
-        auto all = when_all(context.runtime(), std::move(calls));
-        answers = co_await std::move(all);
+    if (asked.groups().size() == 1) {
+        const auto only = asked.groups().begin();
+        auto calling = call_to_owner(context, local, only->first, std::move(only->second.items),
+                                     std::move(call));
+        std::vector<Answer> answers = co_await std::move(calling);
+        co_return asked.with_places(std::span(&answers, 1));
     }
-    co_return asked.with_places(std::move(answers));
+    auto calls = calls_to_owners<Answer>(context, local, asked, std::move(call));
+    auto all = when_all(context.runtime(), std::move(calls));
+    std::vector<std::vector<Answer>> answers = co_await std::move(all);
+    co_return asked.with_places(std::span(answers));
 }
 
 /// The same on the feature that serves the request.

@@ -52,6 +52,9 @@ FetchSessions::Request session_request(const Context& context,
                                 .epoch = request.session_epoch,
                                 .names_ids = context.version() >= kFirstFetchWithIds,
                                 .is_follower = request_class == RequestClass::replication};
+    size_t named = 0;
+    for (const auto& topic : request.topics) named += topic.partitions.size();
+    made.named.reserve(named);
     for (const auto& topic : request.topics) {
         const auto name = std::make_shared<const FetchTopic>(topic.topic, topic.topic_id);
         for (const auto& wanted : topic.partitions)

@@ -2,7 +2,9 @@
 #include "features/fetch/fetch_sessions.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
+#include <memory_resource>
 #include <tuple>
 
 #include "ottla/check.h"
@@ -49,8 +51,11 @@ void FetchSession::update(std::vector<NamedPartition> named,
 void FetchSession::change(std::vector<NamedPartition> named,
                           const std::vector<ForgottenPartition>& forgotten) {
     if (named.empty() && forgotten.empty()) return;
-    std::map<SessionName, NamedPartition*> latest;
+    std::array<std::byte, 1024> first_nodes{};
+    std::pmr::monotonic_buffer_resource nodes(first_nodes.data(), first_nodes.size());
+    std::pmr::map<SessionName, NamedPartition*> latest(&nodes);
     for (NamedPartition& one : named) latest.insert_or_assign(session_name(one), &one);
+    if (partitions_.empty()) partitions_.reserve(latest.size());
     for (Partition& partition : partitions_) {
         const auto found = latest.find(session_name(partition));
         if (found == latest.end()) continue;

@@ -158,6 +158,7 @@ broker::FetchProgress ShardedFetch::progress() const {
 
 Watched ShardedFetch::watched() const {
     Watched watched;
+    watched.expect_per_owner(items_.size() / reader_.router().count());
     for (size_t i = 0; i < items_.size(); ++i) {
         const Item& item = items_[i];
         broker::WatchedPartition one{item.partition, {}};
