@@ -67,6 +67,7 @@ Task<> reset_on_worker(Runtime& runtime, Gate::Pass inside, std::optional<Value>
 
 /// For values that take long to free and belong to no shard. It returns at once, and closing `gate`
 /// waits for the worker. If the gate is closed, the values are destroyed in place.
+/// No budget counts the values while they wait.
 template <class... Values>
 void destroy_on_worker(Runtime& runtime, Gate& gate, Values... values) {
     std::optional<std::tuple<Values...>> all(std::in_place, std::move(values)...);

@@ -153,6 +153,7 @@ public:
     void take_offline(const std::string& log_dir, const Error& why);
 
     /// Before close(), so that what has to end first can: nobody waits for the space that a journal lacks.
+    /// From here on, deletions only rename their folders, and the next start removes them.
     void stop_waiting_for_space();
     /// Clean stop of this shard: flushes, writes snapshots, indexes and epochs, syncs, empties and
     /// removes the journals. Every log is gone when it returns.
