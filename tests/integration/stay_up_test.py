@@ -147,6 +147,34 @@ class SecondDisk(Case):
         self.restart_with_zeros("meta.properties", 0)
         self.broker.wait_for_log("only zero bytes")
 
+    def restart(self, change):
+        self.broker.stop()
+        change()
+        self.broker.start()
+        self.client = self.connect(self.broker)
+
+    def test_a_link_into_a_missing_disk_or_a_file_in_its_place(self):
+        away = self.second.with_name("away")
+        for replace in (lambda: self.second.symlink_to("missing/data"), self.second.touch):
+            self.restart(lambda replace=replace: (self.second.rename(away), replace()))
+            self.assertEqual([code == 0 for code in self.produce("t", 2)], [True, False])
+            self.restart(lambda: (self.second.unlink(), away.rename(self.second)))
+            wait_until(lambda: self.produce("t", 2) == [0, 0])
+
+    def test_it_returns_after_its_topic_was_deleted_and_created_again(self):
+        meta = self.second / "meta.properties"
+        healthy = meta.read_bytes()
+        self.restart(lambda: meta.write_text("junk"))
+        self.client.delete_topic("t")
+        self.client.create_topic("t", 2)
+        self.assertEqual(self.produce("t", 2), [0, 0])
+        self.assertTrue(list(self.second.glob("t-*")))
+        self.restart(lambda: meta.write_bytes(healthy))
+        wait_until(lambda: not list(self.second.glob("t-*")))
+        self.broker.kill()
+        self.broker.start()
+        self.assertEqual(cli(self.broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"x\nx\n")
+
     def test_new_partitions_avoid_it_once_it_has_failed(self):
         shutil.move(self.second, self.second.with_name("gone"))
         self.client.create_topic("u", 2)

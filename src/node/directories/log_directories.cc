@@ -68,7 +68,11 @@ Task<Status> LogDirectories::open_all(std::vector<std::string> paths,
                                       storage::StorageSettings storage) {
     for (const std::string& path : paths) {
         const Status opened = co_await open_one(path, storage);
-        if (!opened) CO_TRY_STATUS(note_offline({.path = path}, opened.error()));
+        if (opened) continue;
+        Error why = opened.error();
+        // A link into a disk that is gone, or a file in place of the directory.
+        if (why.code == ErrorCode::not_found) why.code = ErrorCode::io_error;
+        CO_TRY_STATUS(note_offline({.path = path}, why));
     }
     if (are_new()) co_return co_await check_offline_are_unused();
     co_return Status();

@@ -11,9 +11,8 @@
 namespace ottla::node {
 namespace {
 
-constexpr int64_t kOpeningsAtOnce = 16;
-/// A deletion waits for three syncs, which concurrent ones share.
-constexpr size_t kWorksAtOnce = 256;
+/// A deletion waits for three syncs, which concurrent ones share. The store limits the rest of their I/O.
+constexpr size_t kLogsAtOnce = 256;
 /// What a shard does before others get their turn: about a millisecond.
 constexpr size_t kWorksInTurn = 128;
 
@@ -56,48 +55,30 @@ void change_role(broker::Shard& shard, RoleChange& change) {
     shard.log_opened(change.key, **log);
 }
 
-Task<Result<storage::Log*>> open_found(broker::Shard& shard,
-                                       storage::FoundLog found,
-                                       storage::LogConfig config,
-                                       Budget& openings) {
-    if (!openings.try_take(1)) CO_TRY_STATUS(co_await openings.take(1));
-    auto opening = shard.store().open_log(std::move(found), config);
-    const Result<storage::Log*> log = co_await std::move(opening);
-    openings.give_back(1);
-    co_return log;
-}
-
-Task<Status> discard(broker::Shard& shard, storage::FoundLog found, Budget& openings) {
-    auto opening = open_found(shard, std::move(found), {}, openings);
-    CO_TRY(storage::Log* const log, co_await std::move(opening));
-    co_return co_await shard.store().delete_log(*log);
-}
-
-Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work, Budget& openings) {
-    if (work.replaces) CO_TRY_STATUS(co_await discard(shard, *work.replaces, openings));
+Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
+    if (work.replaces) CO_TRY_STATUS(co_await shard.store().discard_log(*work.replaces));
     work.replaces.reset();
     const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
     if (work.found) {
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
         const storage::LogConfig untouched{.deletes = false};
-        auto opening =
-            open_found(shard, *work.found, config == nullptr ? untouched : *config, openings);
+        auto opening = shard.store().open_log(*work.found, config == nullptr ? untouched : *config);
         co_return co_await std::move(opening);
     }
     if (config == nullptr) co_return nullptr;
     co_return create(shard, work.key, work.name, work.log_dir);
 }
 
-Task<> open(broker::Shard& shard, FileWork& work, Budget& openings) {
+Task<> open(broker::Shard& shard, FileWork& work) {
     const bool is_retry = std::exchange(work.lacks_space, false);
     if (is_retry && !shard.partitions().open_again(work.key)) {
         // The partition has gone meanwhile; its removal found no log to delete.
         if (!work.found) co_return;
-        const Status gone = co_await discard(shard, *work.found, openings);
+        const Status gone = co_await shard.store().discard_log(*work.found);
         work.lacks_space = !gone && gone.error().code == ErrorCode::no_space;
         co_return;
     }
-    const Result<storage::Log*> log = co_await open_log(shard, work, openings);
+    const Result<storage::Log*> log = co_await open_log(shard, work);
     if (!log) {
         work.lacks_space = log.error().code == ErrorCode::no_space;
         shard.partitions().cannot_open(work.key);
@@ -123,12 +104,12 @@ Task<> remove(broker::Shard& shard, FileWork& work) {
             deleted.error());
 }
 
-Task<Status> do_file_work(broker::Shard& shard, FileWork& work, Budget& openings) {
+Task<Status> do_file_work(broker::Shard& shard, FileWork& work) {
     switch (work.kind) {
-        case FileWork::Kind::open: co_await open(shard, work, openings); break;
+        case FileWork::Kind::open: co_await open(shard, work); break;
         case FileWork::Kind::remove: co_await remove(shard, work); break;
         case FileWork::Kind::discard: {
-            const Status gone = co_await discard(shard, *std::move(work.found), openings);
+            const Status gone = co_await shard.store().discard_log(*std::move(work.found));
             if (!gone)
                 say(shard, work.name, "belongs to a deleted topic, but its files cannot be deleted",
                     gone.error());
@@ -170,12 +151,11 @@ Task<Status> resign_replicated(broker::Shard& shard) {
 
 /// Many logs are opened at once: what each takes is a row of short waits for the I/O threads.
 Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works) {
-    Budget openings(shard.runtime(), kOpeningsAtOnce);
-    for (size_t done = 0; done < works.size(); done += kWorksAtOnce) {
+    for (size_t done = 0; done < works.size(); done += kLogsAtOnce) {
         const std::span<FileWork> turn =
-            std::span(works).subspan(done, std::min(kWorksAtOnce, works.size() - done));
-        auto each = [&, turn](size_t i) { return do_file_work(shard, turn[i], openings); };
-        auto all = fan_out(shard.runtime(), turn.size(), kWorksAtOnce, each);
+            std::span(works).subspan(done, std::min(kLogsAtOnce, works.size() - done));
+        auto each = [&shard, turn](size_t i) { return do_file_work(shard, turn[i]); };
+        auto all = fan_out(shard.runtime(), turn.size(), kLogsAtOnce, each);
         (void)co_await std::move(all);
         co_await shard.runtime().yield();
     }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <list>
 #include <map>
 
 #include "storage/directory/shard_directory.h"
@@ -19,6 +20,8 @@ namespace ottla::storage {
 struct StoreParts {
     /// Freeing blocks can be slow, and more removals would delay reads and flushes on the I/O threads.
     static constexpr int64_t kMaxFolderRemovals = 16;
+    /// Each may scan a segment.
+    static constexpr int64_t kMaxLoads = 16;
 
     Ports ports;
     StorageSettings settings;
@@ -33,7 +36,10 @@ struct StoreParts {
     std::map<TopicPartition, std::unique_ptr<LogMove>> moves;
     /// Of moves that ended without erasing: copies for the next start, and what a failed directory has.
     std::vector<std::unique_ptr<Log>> rests;
+    /// While discard_log deletes them, or for good if their directory fails.
+    std::list<std::unique_ptr<Log>> discarded;
     Event move_ended{ports.runtime};
+    Budget loads{ports.runtime, kMaxLoads};
     Budget folder_removals{ports.runtime, kMaxFolderRemovals};
     /// The node shuts down. This comes before `closing`.
     bool is_stopping = false;
@@ -49,6 +55,8 @@ struct StoreParts {
         }
         return at->second.get();
     }
+    Task<Result<std::unique_ptr<Log>>> load(ShardDirectory& host, FoundLog found, LogConfig config);
+    Task<Status> remove_folder(std::string path);
 };
 
 namespace {
@@ -105,6 +113,28 @@ Task<> carry_out(StoreParts& store, LogMove& move) {
 
 }  // namespace
 
+Task<Result<std::unique_ptr<Log>>> StoreParts::load(ShardDirectory& host,
+                                                    FoundLog found,
+                                                    LogConfig config) {
+    if (!loads.try_take(1)) CO_TRY_STATUS(co_await loads.take(1));
+    auto log = std::make_unique<Log>(std::make_unique<LogInstance>(
+        identity_of(found.name, found.topic_id, host, log_directory_name(found.name)), config,
+        host));
+    const Status loaded = co_await load_log(log->instance(), std::move(found));
+    loads.give_back(1);
+    CO_TRY_STATUS(loaded);
+    co_return log;
+}
+
+Task<Status> StoreParts::remove_folder(std::string path) {
+    if (!folder_removals.try_take(1)) CO_TRY_STATUS(co_await folder_removals.take(1));
+    // Thousands of deletions may be queued, and the next start removes what they leave.
+    Status removed;
+    if (!is_stopping) removed = co_await remove_log_directory(ports.files, std::move(path));
+    folder_removals.give_back(1);
+    co_return removed;
+}
+
 LogStore::LogStore(Ports ports, StorageSettings settings, StoreObserver* observer)
     : parts_(std::make_unique<StoreParts>(ports, settings, observer)) {}
 LogStore::~LogStore() { parts_->producer_budget->stop_reporting(); }
@@ -160,12 +190,8 @@ Task<Result<Log*>> LogStore::open_log(FoundLog found, LogConfig config) {
     if (parts_->logs.contains(found.name)) {
         co_return fail(ErrorCode::already_exists, log_directory_name(found.name));
     }
-    auto instance = std::make_unique<LogInstance>(
-        identity_of(found.name, found.topic_id, *home, log_directory_name(found.name)), config,
-        *home);
-    LogInstance& own = *instance;
-    auto log = std::make_unique<Log>(std::move(instance));
-    CO_TRY_STATUS(co_await load_log(own, found));
+    CO_TRY(std::unique_ptr<Log> log, co_await parts_->load(*home, found, config));
+    LogInstance& own = log->instance();
     Log* const opened = log.get();
     if (!parts_->logs.emplace(found.name, std::move(log)).second) {
         co_return fail(ErrorCode::already_exists, log_directory_name(found.name));
@@ -204,17 +230,29 @@ Task<Status> LogStore::delete_log(Log& log) {
             fmt::format("{} was moved from {}, which failed before the old copy could be deleted",
                         own.state().identity().path, rest->log_dir()));
     }
-    FileSystem& files = own.directory().files();
     CO_TRY(const auto gone, co_await erase_log(own));
     parts_->logs.erase(name);
     if (!gone) co_return Status();
-    Budget& removals = parts_->folder_removals;
-    if (!removals.try_take(1)) CO_TRY_STATUS(co_await removals.take(1));
-    // Thousands of deletions may be queued, and the next start removes what they leave.
-    Status removed;
-    if (!parts_->is_stopping) removed = co_await remove_log_directory(files, *gone);
-    removals.give_back(1);
-    co_return removed;
+    co_return co_await parts_->remove_folder(*gone);
+}
+
+Task<Status> LogStore::discard_log(FoundLog found) {
+    CO_TRY(ShardDirectory* const directory, parts_->directory(found.log_dir));
+    if (directory->context().error()) co_return std::unexpected(*directory->context().error());
+    const auto open = parts_->logs.find(found.name);
+    if (open != parts_->logs.end() && open->second->log_dir() == found.log_dir)
+        co_return fail(ErrorCode::already_exists, "its folder is in use");
+    auto loading = parts_->load(*directory, found, {});
+    CO_TRY(std::unique_ptr<Log> log, co_await std::move(loading));
+    LogInstance& own = log->instance();
+    const auto place = parts_->discarded.insert(parts_->discarded.end(), std::move(log));
+    own.state().finish_loading();
+    directory->add(own);
+    CO_TRY_STATUS(own.state().usable());
+    CO_TRY(const auto gone, co_await erase_log(own));
+    parts_->discarded.erase(place);
+    if (!gone) co_return Status();
+    co_return co_await parts_->remove_folder(*gone);
 }
 
 Log* LogStore::find(const TopicPartition& name) const {
@@ -411,6 +449,7 @@ Task<Status> LogStore::close() {
     }
     parts_->logs.clear();
     parts_->rests.clear();
+    parts_->discarded.clear();
     co_return done;
 }
 

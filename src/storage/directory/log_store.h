@@ -114,6 +114,8 @@ public:
     Result<Log*> create_log(const NewLog& wanted);
     /// Journal entry, then files; returns when the name is free again. Waiters of the log fail.
     Task<Status> delete_log(Log& log);
+    /// Deletes a log that was not opened. A log in another directory may have its name by now.
+    Task<Status> discard_log(FoundLog found);
     [[nodiscard]] Log* find(const TopicPartition& name) const;
 
     /// Begins to copy the log to another directory, where it goes on when the copy has everything
