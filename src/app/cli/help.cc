@@ -9,7 +9,7 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kHelpTexts[] = {
     {"start", R"(
   FILE               a server.properties or YAML file; without one, a single node on port 9092
-                     that keeps its data in /tmp/kafka-logs
+                     that keeps its data in ./ottla-data
   --override K=V     wins over the file and over KAFKA_* variables
 
 Examples:
