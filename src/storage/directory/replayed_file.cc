@@ -48,8 +48,11 @@ Task<Status> ReplayedFile::write(uint64_t position, Chain bytes) {
 
 Task<Status> ReplayedFile::write_end(uint64_t position, Chain bytes) {
     const uint64_t end = position + bytes.size();
-    if (size_ > end || (size_ == end && !resized_)) CO_TRY_STATUS(co_await resize(end - 1));
-    co_return co_await write(position, std::move(bytes));
+    // Never shorter than `end`, even for a moment: after a power cut, the next replay may find a
+    // catalogue that calls these bytes synced, and not write them again.
+    if (size_ > end) CO_TRY_STATUS(co_await resize(end));
+    CO_TRY_STATUS(co_await write(position, std::move(bytes)));
+    co_return co_await end_at(end);
 }
 
 Task<Status> ReplayedFile::end_at(uint64_t size) {

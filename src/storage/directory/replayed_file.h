@@ -5,9 +5,9 @@
 //
 // Contract 5 of file.h rules it: a sync that failed in the previous run may have left bytes and
 // size in the page cache only, clean in its eyes. So bytes are written again whatever is there, and
-// the size changes once: by the write that grows the file; where the file is as long already its
-// last byte is cut off before it is written; one that nothing is written to grows by a byte and
-// shrinks. As long as there are descriptors it stays open from its first write to the check, which
+// the size changes once: by the write that grows the file; a file that is as long already, or that
+// nothing is written to, grows by a byte and shrinks. It is never shorter than its end meanwhile.
+// As long as there are descriptors it stays open from its first write to the check, which
 // is then asked where the writes went. Errors: corrupt, those of the file system.
 #pragma once
 

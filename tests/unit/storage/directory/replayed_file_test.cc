@@ -67,6 +67,16 @@ TEST(ReplayedFile, WhatAFailedSyncLeftIsDurableInBytesAndSize) {
     }
 }
 
+TEST(ReplayedFile, AnInterruptedReplayKeepsEverySyncedByte) {
+    for (const std::string synced : {"synced the same", "synced the same and more"}) {
+        Bench bench;
+        bench.disk().put(kPath, synced);
+        bench.disk().plan({.file_kind = FileOp::Kind::write, .path = kPath});
+        ASSERT_FALSE(bench.run(replay(bench.files(), "the same", true)));
+        EXPECT_EQ(bench.disk().contents(kPath), "synced the same");
+    }
+}
+
 Task<Status> write_many(FileSystem& files, ReplayDescriptors& among, size_t& most, bool lose) {
     std::vector<std::unique_ptr<ReplayedFile>> all;
     for (int i = 0; i < 10; ++i) {
