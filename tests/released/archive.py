@@ -8,6 +8,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 MAX_BYTES = 200 * 1024
+STORE = "store"
 # The same files give the same bytes. Modification times stay, because .ottla-sums names that of
 # .kafka_cleanshutdown. Sparse format 0.0 is the one that puts no process id into the names.
 TAR_OPTIONS = [
@@ -25,8 +26,8 @@ TAR_OPTIONS = [
 
 
 def pack(directory):
-    """The uncompressed tar of the node-N folders. The zeros of journals become holes."""
-    names = sorted(path.name for path in directory.glob("node-*"))
+    """The uncompressed tar of the node-N folders and the remote store. The zeros of journals become holes."""
+    names = sorted(path.name for pattern in ("node-*", STORE) for path in directory.glob(pattern))
     with tempfile.TemporaryDirectory() as copy:
         subprocess.run(["cp", "-a", "--sparse=always", *names, copy], cwd=directory, check=True)
         return subprocess.check_output(["tar", "-c", *TAR_OPTIONS, *names], cwd=copy)
@@ -48,6 +49,11 @@ def unpack(path, directory):
 
 def read_list(path):
     return [line for line in path.read_text().splitlines() if line and not line.startswith("#")]
+
+
+def rows(lines, kind):
+    """The other words of the lines that begin with `kind`."""
+    return [words[1:] for words in map(str.split, lines) if words[0] == kind]
 
 
 def write_list(path, heading, lines):

@@ -6,13 +6,14 @@ import json
 import os
 import re
 import shlex
+import shutil
 import socket
 import subprocess
 
 import archive
 import workload
 from contents import password
-from deployment import OTTLA, eventually, expect
+from deployment import OTTLA, REMOTE_STORE, eventually, expect
 from harness import free_port
 
 USAGE_ERROR = 2
@@ -21,8 +22,15 @@ KAFKA_TOOLS = ["topics", "configs", "acls", "consumer-groups", "delegation-token
 KAFKA_TOOLS += ["console-producer", "console-consumer", "console-share-consumer", "producer-perf-test", "log-dirs"]
 KAFKA_TOOLS += ["consumer-perf-test", "groups", "share-groups", "streams-groups", "transactions", "storage", "features"]
 KAFKA_TOOLS += ["leader-election", "reassign-partitions", "metadata-quorum", "get-offsets", "delete-records"]
+KAFKA_TOOLS += ["client-metrics", "run-class"]
 FILES = {
     "plan.yaml": "topics:\n  - {name: applied, partitions: 1, configs: {retention.ms: 100000}}\n",
+    "schemas.yaml": "schemas:\n  - {subject: applied-value, file: item.avsc, compatibility: FULL}\n",
+    "item.avsc": '{"type": "record", "name": "Item", "fields": [{"name": "id", "type": "long"}]}',
+    "item-2.avsc": '{"type": "record", "name": "Item", "fields": [{"name": "id", "type": "double"}]}',
+    "box.avsc": '{"type": "record", "name": "Box", "fields": [{"name": "item", "type": "Item"}]}',
+    "item.proto": 'syntax = "proto3"; message First {} message Item { int32 id = 1; }',
+    "items": '{"id": 1}|{"id": 2}\n',
     "records.jsonl": '{"key": "k", "value": "v", "partition": 0}\n',
     "partitions.json": '{"version": 1, "partitions": [{"topic": "tools", "partition": 0, "offset": 1}]}',
     "topics.json": '{"version": 1, "topics": [{"topic": "tools"}]}',
@@ -53,6 +61,12 @@ def parse(lines):
             code, command = text.split(" ", 1)
             entries.append((int(code), command, set()))
     return entries
+
+
+def format_entries(entries):
+    """The reverse of `parse`."""
+    for code, command, fields in entries:
+        yield from [f"{code} {command}", *sorted(f"    {field}" for field in fields)]
 
 
 def json_fields(output):
@@ -112,6 +126,14 @@ class Shell:
         self.values["topic-id"] = base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
         if len(cluster.nodes) > 1:
             self.leave_hanging_transaction()
+        self.values["directory"] = str(directory)
+        if REMOTE_STORE in cluster.features:
+            self.leave_orphaned_objects()
+
+    def leave_orphaned_objects(self):
+        """The segments of another cluster's topic."""
+        source, store = self.directory / "stopped" / archive.STORE, self.directory / archive.STORE
+        shutil.copytree(source, store, ignore=shutil.ignore_patterns(".ottla"), dirs_exist_ok=True)
 
     def leave_hanging_transaction(self):
         workload.create_topic(self.cluster, "hanging")
@@ -193,9 +215,9 @@ def documented_flags():
     for verb, text in texts.items():
         if verb.startswith("kafka-") and not text.startswith(f"usage: {verb}"):
             continue
-        # Examples, and the help of `profile`, also show flags of other verbs.
+        # Examples, and the help of `profile`, also show flags of other verbs. `--key-*` is no flag.
         own = text.partition("\nExamples:")[0].replace("the profile of --profile", "")
-        yield from ((verb, flag) for flag in ["-", *re.findall(r"--[a-z][a-z-]*", own)])
+        yield from ((verb, flag) for flag in ["-", *re.findall(r"--[a-z][a-z-]*(?![a-z*-])", own)])
 
 
 def accepted_flags(entries):

@@ -7,6 +7,7 @@ import gzip
 import hashlib
 import hmac
 import io
+import re
 import struct
 
 from deployment import INT32_MAX, TRANSACTION, expect
@@ -26,6 +27,9 @@ USERS = {"alice": (1, "sha256"), "bob": (2, "sha512")}
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 # Topic, broker, default broker and group.
 DYNAMIC_SOURCES = {1, 2, 3, 8}
+# Only brokers write these topics, although Metadata does not call them internal.
+BROKER_TOPICS = {"_schemas", "__remote_log_metadata"}
+LOG_END, LOG_START = -1, -2
 
 
 def password(user):
@@ -37,6 +41,8 @@ def word(value):
         return ",".join(map(word, value)) or "-"
     if isinstance(value, bytes) and len(value) > 1000:
         return "sha256:" + hashlib.sha256(value).hexdigest()
+    if isinstance(value, bytes) and re.search(rb"[^!-~]", value):
+        return "hex:" + value.hex()
     return "-" if value in (None, "", b"") else value.decode() if isinstance(value, bytes) else str(value)
 
 
@@ -94,14 +100,16 @@ def consume(cluster, topic, partition, start, end, isolation):
     return found
 
 
-def partition_lines(cluster, topic, partition, replicas):
-    def list_offset(timestamp, isolation):
-        rows = [{"name": topic, "partitions": [{"partition_index": partition, "timestamp": timestamp}]}]
-        request = {"replica_id": -1, "isolation_level": isolation, "topics": rows}
-        response = cluster.call("ListOffsets", 5, request, cluster.leader(topic, partition))
-        return response["topics"][0]["partitions"][0]["offset"]
+def list_offset(cluster, topic, partition, timestamp, isolation=0, version=5):
+    rows = [{"name": topic, "partitions": [{"partition_index": partition, "timestamp": timestamp}]}]
+    request = {"replica_id": -1, "isolation_level": isolation, "topics": rows}
+    response = cluster.call("ListOffsets", version, request, cluster.leader(topic, partition))
+    return response["topics"][0]["partitions"][0]["offset"]
 
-    start, stable, end = list_offset(-2, 0), list_offset(-1, 1), list_offset(-1, 0)
+
+def partition_lines(cluster, topic, partition, replicas):
+    start = list_offset(cluster, topic, partition, LOG_START)
+    stable, end = (list_offset(cluster, topic, partition, LOG_END, isolation) for isolation in (1, 0))
     yield line("partition", topic, partition, replicas, start, stable, end)
     everything = consume(cluster, topic, partition, start, end, 0)
     committed = consume(cluster, topic, partition, start, stable, 1)
@@ -123,7 +131,7 @@ def topic_lines(cluster):
     metadata = cluster.call("Metadata", 12, {"topics": None})
     yield line("cluster", metadata["cluster_id"])
     for topic in sorted(metadata["topics"], key=lambda topic: topic["name"]):
-        if not topic["is_internal"]:
+        if not topic["is_internal"] and topic["name"] not in BROKER_TOPICS:
             yield line("topic", topic["name"], topic["topic_id"])
             yield from sorted(config_lines(cluster, 2, topic["name"]))
             for row in sorted(topic["partitions"], key=lambda row: row["partition_index"]):
@@ -246,7 +254,7 @@ READERS = {
 }
 
 
-def read(cluster, apis):
-    """`apis` are those of the release that wrote the data."""
-    others = [sorted(set(reader(cluster))) for api, reader in READERS.items() if api in apis]
+def read(cluster):
+    """The cluster's features are those of the release that wrote the data."""
+    others = [sorted(set(reader(cluster))) for api, reader in READERS.items() if api in cluster.features]
     return [*topic_lines(cluster), *(text for lines in others for text in lines)]

@@ -7,6 +7,8 @@ import signal
 import sys
 import time
 
+import archive
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 from harness import OTTLA, START_LIMIT_SECONDS, Broker, free_port  # noqa: E402
 from messages import Connection, error_codes  # noqa: E402
@@ -30,6 +32,7 @@ SETTINGS = [
     "transaction.state.log.num.partitions=3",
     "share.coordinator.state.topic.num.partitions=3",
     "group.initial.rebalance.delay.ms=0",
+    "group.streams.initial.rebalance.delay.ms=0",
     "auto.create.topics.enable=false",
 ]
 PROTOCOL_MAP = (
@@ -43,6 +46,13 @@ SECURITY = [
     "super.users=User:ANONYMOUS",
     "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
     f"cluster.id={CLUSTER_ID}",
+]
+# The features of a release are the names of its APIs and of its broker settings.
+REMOTE_STORE, REGISTRY, REST_PROXY = "ottla.remote.storage", "schema.registry.listener", "ottla.rest.listener"
+REMOTE_STORE_SETTINGS = [
+    "remote.log.manager.task.interval.ms=200",
+    "rlmm.config.remote.log.metadata.topic.num.partitions=2",
+    "ottla.backup.key=backup-key",
 ]
 
 
@@ -79,15 +89,19 @@ class Node(Broker):
 
 class Deployment(contextlib.ExitStack):
     """Node N keeps its data in `directory`/node-N. With `basic` it has one PLAINTEXT listener and no security.
-    With `dynamic`, node 1 is the only voter at first."""
+    With `dynamic`, node 1 is the only voter at first. It has the remote store, the schema registry and the REST proxy
+    if they are among `features`."""
 
-    def __init__(self, directory, count, *settings, basic=False, tls=False, dynamic=False, host=HOST, replicas=None):
+    def __init__(
+        self, directory, count, *settings, features=(), basic=False, tls=False, dynamic=False, host=HOST, replicas=None
+    ):
         super().__init__()
+        self.directory, self.features = pathlib.Path(directory), features
         self.host, self.replicas, self.connections = host, replicas or count, {}
         listeners = ["PLAINTEXT"] if basic else ["PLAINTEXT", "SASL_PLAINTEXT", "CONTROLLER"] + ["SSL"] * tls
-        ports = iter(range(free_port(following=5 * count), 65536))
+        ports = iter(range(free_port(following=7 * count), 65536))
         self.nodes = [
-            Node(number, directory, {name: next(ports) for name in [*listeners, "http"]})
+            Node(number, directory, {name: next(ports) for name in [*listeners, "http", "registry", "rest"]})
             for number in range(1, count + 1)
         ]
         voters = ",".join(f"{node.number}@{host}:{node.ports.get('CONTROLLER')}" for node in self.nodes)
@@ -103,10 +117,24 @@ class Deployment(contextlib.ExitStack):
                 *([] if basic else SECURITY),
                 *([f"controller.quorum.voters={voters}"] if count > 1 and not dynamic else []),
                 *([bootstrap] if dynamic and node.number > 1 else []),
+                *self.feature_settings(node),
                 *(setting.replace("{node}", str(node.number)) for setting in settings),
             ]
 
+    def feature_settings(self, node):
+        if REMOTE_STORE in self.features:
+            yield f"{REMOTE_STORE}={self.directory / archive.STORE}"
+            yield f"rlmm.config.remote.log.metadata.topic.replication.factor={self.replicas}"
+            yield from REMOTE_STORE_SETTINGS
+        if REGISTRY in self.features:
+            yield f"{REGISTRY}={self.host}:{node.ports['registry']}"
+            yield "schema.registry.allow.anonymous=true"
+        if REST_PROXY in self.features:
+            yield f"{REST_PROXY}={self.host}:{node.ports['rest']}"
+
     def __enter__(self):
+        if REMOTE_STORE in self.features:
+            (self.directory / archive.STORE).mkdir(exist_ok=True)
         for node in self.nodes:
             self.push(node.__exit__)
         self.callback(self.disconnect)

@@ -6,16 +6,18 @@ import http.client
 import re
 import subprocess
 
+import archive
+import subjects
 from contents import line
 from deployment import Deployment
 from messages import APIS
-from workload import Workload
 
 API_NAMES = {api.key: name for name, api in APIS.items()}
 RESOURCES = {"broker": (4, "1"), "topic": (2, "orders"), "group": (32, "simple"), "client-metrics": (16, "none")}
 DEFAULT_SOURCE = 5
 ROUTES = ["/health/live", "/health/ready", "/metrics", "/", "/no-such-page"]
-# For the commands and metrics of TLS, the audit log, delegation tokens, hanging transactions and elections.
+# For the commands and metrics of TLS, the audit log, delegation tokens, hanging transactions, elections and
+# single partitions.
 OPTIONAL_FEATURES = [
     "ssl.keystore.location=node.pem",
     "ssl.keystore.type=PEM",
@@ -24,20 +26,23 @@ OPTIONAL_FEATURES = [
     "delegation.token.secret.key=token-key",
     "transaction.partition.verification.enable=false",
     "auto.leader.rebalance.enable=false",
+    "ottla.metrics.partition.topics=orders,tiered",
 ]
+# These appear only after a step that took long, which no workload can bring about.
+OCCASIONAL_METRICS = ("ottla_event_loop_long_steps_total", "ottla_event_loop_longest_step_seconds")
 
 
 @contextlib.contextmanager
-def busy_cluster(directory, apis):
+def busy_cluster(directory, features):
     """A new cluster with the workload in it. Two replicas on three nodes leave space for reassignments."""
-    if "DescribeQuorum" not in apis:
-        cluster = Deployment(directory, 1, basic=True)
+    if "DescribeQuorum" not in features:
+        cluster = Deployment(directory, 1, features=features, basic=True)
     else:
         openssl = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=node -keyout -"
         (directory / "node.pem").write_bytes(subprocess.run(openssl.split(), capture_output=True, check=True).stdout)
-        cluster = Deployment(directory, 3, *OPTIONAL_FEATURES, tls=True, dynamic=True, replicas=2)
+        cluster = Deployment(directory, 3, *OPTIONAL_FEATURES, features=features, tls=True, dynamic=True, replicas=2)
     with cluster:
-        Workload(cluster, apis).run()
+        subjects.write(cluster)
         yield cluster
 
 
@@ -64,6 +69,11 @@ def settings(cluster, scopes):
     return found
 
 
+def feature_names(api_lines, setting_lines):
+    """The names of the APIs and broker settings in such lines as those of api-versions.txt and settings.txt."""
+    return {text.split()[1] for text in api_lines} | {row[0] for row in archive.rows(setting_lines, "broker")}
+
+
 def request_page(cluster, node, method, path):
     with contextlib.closing(http.client.HTTPConnection(cluster.host, node.ports["http"], timeout=30)) as connection:
         connection.request(method, path)
@@ -84,4 +94,4 @@ def metrics(cluster):
         for name, labels in re.findall(r"(?m)^(\w+)(\{.*\})? ", page):
             kind = types.get(name) or types[name.rpartition("_")[0]]
             found.add(line(name, kind, sorted(re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', labels))))
-    return found
+    return {text for text in found if not text.startswith(OCCASIONAL_METRICS)}

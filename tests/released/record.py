@@ -15,56 +15,96 @@ import sys
 import tempfile
 
 import archive
+import backup
 import commands
 import contents
+import http_requests
 import interfaces
-from deployment import OTTLA, Deployment, NotYet, eventually, expect
-from workload import LAST_VALUE, Workload
+import relaxed
+import remote_store
+import subjects
+from deployment import OTTLA, REGISTRY, Deployment, NotYet, eventually, expect
+from workload import LAST_VALUE
 
 # The metadata log keeps the nodes' addresses, and a restored node may dial them before its peers register again.
 # No other test listens on this one.
 RECORDED_HOST = "127.0.58.1"
-KILL_ATTEMPTS = 5
+ATTEMPTS = 10
 
 
-def supported_apis(directory):
+def supported_features(directory):
     with Deployment(directory, 1, basic=True) as cluster:
-        return {text.split()[1] for text in interfaces.api_versions(cluster)}
+        settings = [contents.line(*key) for key in interfaces.settings(cluster, ["broker"])]
+        return interfaces.feature_names(interfaces.api_versions(cluster), settings)
 
 
-def write_data(directory, count, how, apis):
+def write_data(directory, count, how, features):
     """Returns what the release itself read back, which is checked against what it acknowledged."""
-    with Deployment(directory, count, basic="SaslHandshake" not in apis, host=RECORDED_HOST) as cluster:
-        workload = Workload(cluster, apis).run()
+    basic = "SaslHandshake" not in features
+    with Deployment(directory, count, features=features, basic=basic, host=RECORDED_HOST) as cluster:
+        workload = subjects.write(cluster)
 
         def is_settled():
             expect(not archive.files_with(directory, "*/compacted-0/*.log", b"superseded"), "nothing was compacted")
-            workload.check(contents.read(cluster, apis))
+            workload.check(subjects.read(cluster))
+            if remote_store.FEATURE in features:
+                backup.expect_complete(cluster)
 
         eventually(is_settled)
         workload.write_last()
-        lines = contents.read(cluster, apis)
+        lines = subjects.read(cluster)
         workload.check(lines)
+        if relaxed.applies_to(cluster):
+            lines = relaxed.write_last(cluster, lines)
         cluster.kill() if how == "killed" else cluster.stop()
     assert len(list(directory.glob("node-1/orders-0/*.log"))) > 2, "orders-0 has too few segments"
+    if remote_store.FEATURE in features:
+        remote_store.check_files(directory, how)
     return lines
 
 
-def record_data(folder, name, count, how, apis):
-    for _ in range(KILL_ATTEMPTS):
+def find_flaw(directory, how, lines, tar):
+    """What went wrong by chance. The last records race with the kill, and random bytes can spell a short host name."""
+    if how == "killed" and not archive.is_only_in_journals(directory, LAST_VALUE):
+        return "the last records reached a segment before the kill"
+    if how == "killed" and relaxed.has_topic(lines) and not relaxed.is_only_in_pending_file(directory):
+        return "the last relaxed record is not in the pending file alone"
+    for private in (directory.name, socket.gethostname(), getpass.getuser()):
+        if re.search(rb"\b%b\b" % re.escape(private.encode()), tar):
+            return f"it contains '{private}'"
+    return None
+
+
+def record_data(folder, name, count, how, features):
+    for _ in range(ATTEMPTS):
         with tempfile.TemporaryDirectory() as path:
             directory = pathlib.Path(path)
-            lines = write_data(directory, count, how, apis)
-            if how == "killed" and not archive.is_only_in_journals(directory, LAST_VALUE):
-                continue
+            lines = write_data(directory, count, how, features)
             tar = archive.pack(directory)
             assert tar == archive.pack(directory), "the archive is not reproducible"
-            for private in (directory.name, socket.gethostname(), getpass.getuser()):
-                assert not re.search(rb"\b%b\b" % re.escape(private.encode()), tar), f"{name} contains '{private}'"
+            if flaw := find_flaw(directory, how, lines, tar):
+                print(f"{name} is discarded: {flaw}")
+                continue
             archive.write(folder / f"{name}.tar.xz", tar)
-            archive.write_list(folder / f"{name}.txt", contents.HEADING, lines)
+            archive.write_list(folder / f"{name}.txt", subjects.heading(features), lines)
             return
-    sys.exit(f"{name}: the last records always reached a segment before the kill")
+    sys.exit(f"{name} was discarded {ATTEMPTS} times")
+
+
+def record_backup(folder, name, features):
+    """What the release itself restores from the store in that archive."""
+    original = archive.read_list(folder / f"{name}.txt")
+
+    def read(cluster):
+        lines = subjects.read(cluster)
+        backup.expect_restored(original, lines)
+        return lines
+
+    with tempfile.TemporaryDirectory() as path:
+        with backup.restored_cluster(folder / f"{name}.tar.xz", pathlib.Path(path), features) as cluster:
+            lines = eventually(lambda: read(cluster))
+    heading = f"After `ottla restore` from the store in {name}.tar.xz, in the format of {name}.txt."
+    archive.write_list(folder / f"restored-{name}.txt", heading, lines)
 
 
 def record_settings(folder, cluster):
@@ -91,6 +131,14 @@ def record_http(folder, cluster):
     note = "" if routes else "\nThis release has no HTTP listener."
     archive.write_list(folder / "routes.txt", "METHOD PATH STATUS CONTENT_TYPE" + note, routes)
     archive.write_list(folder / "metrics.txt", "NAME TYPE LABELS" + note, metrics)
+
+
+def record_requests(folder, cluster):
+    entries = []
+    for expected, request, _ in commands.parse(archive.read_list(archive.HERE / "requests.txt")):
+        entries.append((expected, request, http_requests.check(cluster, expected, request, set())))
+    heading = "STATUS LISTENER METHOD PATH [FORMAT] [BODY], then the content type and PATH TYPE of each JSON field"
+    archive.write_list(folder / "requests.txt", heading, commands.format_entries(entries))
 
 
 def run_until_settled(shell, expected, command):
@@ -121,11 +169,7 @@ def record_commands(folder, shell):
                 print(f"no JSON fields: {command}")
     accepted = commands.accepted_flags(entries)
     assert documented <= accepted, f"commands.txt needs lines for {sorted(documented - accepted)}"
-    lines = [
-        text
-        for code, command, fields in entries
-        for text in [f"{code} {command}", *sorted(f"    {field}" for field in fields)]
-    ]
+    lines = commands.format_entries(entries)
     archive.write_list(folder / "commands.txt", "EXIT_CODE COMMAND, then PATH TYPE of each JSON field", lines)
     flags = sorted(contents.line(*pair) for pair in accepted)
     archive.write_list(folder / "flags.txt", 'VERB FLAG ("-": the verb itself); commands.txt uses each', flags)
@@ -139,17 +183,22 @@ def main():
         sys.exit(f"{folder} exists, and what was released does not change")
     folder.mkdir()
     with tempfile.TemporaryDirectory() as path:
-        apis = supported_apis(path)
-    sizes = {"one-node": 1, "three-nodes": 3} if "DescribeQuorum" in apis else {"one-node": 1}
+        features = supported_features(path)
+    sizes = {"one-node": 1, "three-nodes": 3} if "DescribeQuorum" in features else {"one-node": 1}
     for size, count in sizes.items():
         for how in ("stopped", "killed"):
-            record_data(folder, f"{size}-{how}", count, how, apis)
-    with tempfile.TemporaryDirectory() as path, interfaces.busy_cluster(pathlib.Path(path), apis) as cluster:
+            record_data(folder, f"{size}-{how}", count, how, features)
+        if remote_store.FEATURE in features:
+            record_backup(folder, f"{size}-stopped", features)
+    with tempfile.TemporaryDirectory() as path, interfaces.busy_cluster(pathlib.Path(path), features) as cluster:
         versions = sorted(interfaces.api_versions(cluster))
         archive.write_list(folder / "api-versions.txt", "LISTENER API MIN_VERSION MAX_VERSION", versions)
         record_settings(folder, cluster)
         record_http(folder, cluster)
         record_commands(folder, commands.Shell(cluster, pathlib.Path(path), folder))
+    if REGISTRY in features:  # Requests and commands both change the cluster, and the test runs each on a new one.
+        with tempfile.TemporaryDirectory() as path, interfaces.busy_cluster(pathlib.Path(path), features) as cluster:
+            record_requests(folder, cluster)
 
 
 if __name__ == "__main__":

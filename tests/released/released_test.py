@@ -7,20 +7,21 @@ import time
 import unittest
 
 import archive
+import backup
 import commands
-import contents
+import http_requests
 import interfaces
+import relaxed
+import remote_store
+import subjects
 import workload
+from archive import rows
 from deployment import Deployment, eventually, expect
 
 from group_members import ShareMember, StreamsMember, counting_topology  # isort: skip (deployment adds the path)
 from harness import OTTLA, START_LIMIT_SECONDS, run  # isort: skip
 
 RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
-
-
-def rows(lines, kind):
-    return [words[1:] for words in map(str.split, lines) if words[0] == kind]
 
 
 def after_transaction(lines, name, committed):
@@ -46,15 +47,6 @@ def after_timeouts(lines):
     return set(lines)
 
 
-def after_append(lines, topic, value):
-    """The contents after `workload.produce` of one record to partition 0, and that record's offset."""
-    old = next(row for row in rows(lines, "partition") if row[:2] == [topic, "0"])
-    end = int(old[-1])
-    record = contents.line("record", topic, 0, end, "committed", workload.TIMESTAMP, None, value, "h=0", -1)
-    partition = contents.line("partition", *old[:-2], end + 1, end + 1)
-    return lines - {contents.line("partition", *old)} | {record, partition}, end
-
-
 class Release:
     """One subclass for each folder is made below."""
 
@@ -65,14 +57,14 @@ class Release:
         return archive.read_list(cls.folder / f"{name}.txt")
 
     @classmethod
-    def apis(cls):
-        return {text.split()[1] for text in cls.lines("api-versions")}
+    def features(cls):
+        return interfaces.feature_names(cls.lines("api-versions"), cls.lines("settings"))
 
 
 class Data(Release):
     def expect_contents(self, cluster, expected):
         def compare():
-            wanted, found = after_timeouts(expected), set(contents.read(cluster, self.apis()))
+            wanted, found = after_timeouts(expected), set(subjects.read(cluster))
             report = [f"missing: {text}" for text in wanted - found] + [f"extra: {text}" for text in found - wanted]
             expect(not report, "\n".join(sorted(report)))
             return wanted
@@ -84,12 +76,23 @@ class Data(Release):
         count = archive.unpack(self.folder / f"{name}.tar.xz", directory)
         if name.endswith("killed"):
             self.assertTrue(archive.is_only_in_journals(directory, workload.LAST_VALUE), "there is nothing to replay")
-        with Deployment(directory, count, basic="SaslHandshake" not in self.apis()) as cluster:
+        features = self.features()
+        if name.endswith("killed") and relaxed.has_topic(self.lines(name)):
+            self.assertTrue(relaxed.is_only_in_pending_file(directory), "the pending file has nothing to replay")
+        if remote_store.FEATURE in features:
+            self.assertTrue(remote_store.is_only_in_store(directory), "no segment is only in the remote store")
+        with Deployment(directory, count, features=features, basic="SaslHandshake" not in features) as cluster:
             expected = self.expect_contents(cluster, self.lines(name))
             expected = self.expect_contents(cluster, self.continue_work(cluster, expected))
             cluster.kill()
             cluster.start()
             self.expect_contents(cluster, expected)
+
+    def check_backup(self, name):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with backup.restored_cluster(self.folder / f"{name}.tar.xz", directory, self.features()) as cluster:
+            expected = self.expect_contents(cluster, self.lines(f"restored-{name}"))
+            self.expect_contents(cluster, workload.append(cluster, expected, remote_store.TOPIC, b"afterwards"))
 
     def continue_work(self, cluster, expected):
         """The release's clients carry on. Returns the new contents."""
@@ -102,11 +105,12 @@ class Data(Release):
                 workload.end_transaction(cluster, name, int(producer_id), int(epoch), committed=True)
                 expected = after_transaction(expected, name, committed=True)
         for topic in ("orders", "last"):
-            expected, offset = after_append(expected, topic, b"afterwards")
-            self.assertEqual(workload.produce(cluster, topic, 0, [(None, b"afterwards")]), offset)
-        if "OffsetCommit" in self.apis():
+            expected = workload.append(cluster, expected, topic, b"afterwards")
+        if "OffsetCommit" in self.features():
             workload.commit(cluster, "simple", 9)
             expected = expected - {"offset simple orders 0 4 at-4"} | {"offset simple orders 0 9 at-9"}
+        for subject in subjects.of(cluster):
+            expected = subject.continue_work(cluster, expected)
         return expected
 
 
@@ -114,7 +118,7 @@ class Interfaces(Release):
     @classmethod
     def setUpClass(cls):
         cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.cluster = cls.enterClassContext(interfaces.busy_cluster(cls.directory, cls.apis()))
+        cls.cluster = cls.enterClassContext(interfaces.busy_cluster(cls.directory, cls.features()))
 
     def test_api_versions(self):
         current = {tuple(words[:2]): words[2:] for words in map(str.split, interfaces.api_versions(self.cluster))}
@@ -127,6 +131,11 @@ class Interfaces(Release):
     def test_routes(self):
         for text in self.lines("routes"):
             self.assertEqual(interfaces.route(self.cluster, *text.split()[:2]), text)
+
+    def check_http_requests(self):
+        for status, request, fields in commands.parse(self.lines("requests")):
+            with self.subTest(request):
+                http_requests.check(self.cluster, status, request, fields)
 
     def test_metrics(self):
         def compare():
@@ -169,7 +178,7 @@ class Interfaces(Release):
 class Commands(Release):
     def test_exit_codes_and_json_fields(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cluster = self.enterContext(interfaces.busy_cluster(directory, self.apis()))
+        cluster = self.enterContext(interfaces.busy_cluster(directory, self.features()))
         shell = commands.Shell(cluster, directory, self.folder)
         for code, command, fields in commands.parse(self.lines("commands")):
             with self.subTest(command):
@@ -211,12 +220,14 @@ class FeatureLevels(unittest.TestCase):
 
 
 def add_test_cases(folder):
-    def archive_test(name):
-        return lambda self: self.check_archive(name)
+    def data_test(name):
+        source = name.removeprefix("restored-")
+        return lambda self: self.check_archive(name) if source == name else self.check_backup(source)
 
     names = [path.stem for path in folder.glob("*-node*.txt")]
-    archive_tests = {f"test_{name.replace('-', '_')}": archive_test(name) for name in names}
-    for base, tests in [(Data, archive_tests), (Interfaces, {}), (Commands, {})]:
+    data_tests = {f"test_{name.replace('-', '_')}": data_test(name) for name in names}
+    http_tests = {"test_http_requests": Interfaces.check_http_requests} if (folder / "requests.txt").exists() else {}
+    for base, tests in [(Data, data_tests), (Interfaces, http_tests), (Commands, {})]:
         name = f"{base.__name__}_{folder.name.replace('.', '_')}"
         globals()[name] = type(name, (base, unittest.TestCase), {"folder": folder, **tests})
 

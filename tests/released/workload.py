@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the recorder writes into a cluster. It leaves out what the release has no API for."""
+"""What the recorder writes into a cluster. It leaves out the features that the release lacks."""
 
 import hashlib
 import struct
 
+import archive
 import contents
 from deployment import INT32_MAX, TRANSACTION, eventually, expect
 from group_members import ShareMember, StreamsMember, counting_topology
@@ -31,15 +32,64 @@ def create_topic(cluster, name, partitions=1, **config):
     )
 
 
-def produce(cluster, topic, partition, pairs, hour=0, producer=(-1, -1, -1), attributes=0, transactional_id=None):
+def produce(
+    cluster,
+    topic,
+    partition,
+    pairs,
+    hour=0,
+    producer=(-1, -1, -1),
+    attributes=0,
+    transactional_id=None,
+    headers=(),
+    allowed=(),
+):
     """Writes (key, value) pairs as one batch, and returns its offset. A batch two hours later starts a new segment."""
-    payload = b"".join(record(delta, value, key, [(b"h", b"%d" % delta)]) for delta, (key, value) in enumerate(pairs))
+    payload = b"".join(
+        record(delta, value, key, [(b"h", b"%d" % delta), *headers]) for delta, (key, value) in enumerate(pairs)
+    )
     payload = gzip(payload) if attributes & GZIP else payload
     batch = seal(len(pairs), payload, TIMESTAMP + hour * HOUR, producer, attributes)
     data = [{"name": topic, "partition_data": [{"index": partition, "records": batch}]}]
     request = {"transactional_id": transactional_id, "acks": -1, "timeout_ms": 30_000, "topic_data": data}
-    response = cluster.call("Produce", 9, request, cluster.leader(topic, partition))
+    response = cluster.call("Produce", 9, request, cluster.leader(topic, partition), allowed)
     return response["responses"][0]["partition_responses"][0]["base_offset"]
+
+
+def after_append(lines, topic, value, hour=0):
+    """The contents after `produce` of one record without a key to partition 0, and that record's offset."""
+    old = next(row for row in archive.rows(lines, "partition") if row[:2] == [topic, "0"])
+    end = int(old[-1])
+    appended = contents.line("record", topic, 0, end, "committed", TIMESTAMP + hour * HOUR, None, value, "h=0", -1)
+    partition = contents.line("partition", *old[:-2], end + 1, end + 1)
+    return set(lines) - {contents.line("partition", *old)} | {appended, partition}, end
+
+
+def append(cluster, lines, topic, value, hour=0):
+    """Writes one record to partition 0, and returns the new contents."""
+    lines, end = after_append(lines, topic, value, hour)
+    offset = produce(cluster, topic, 0, [(None, value)], hour)
+    assert offset == end, f"{topic}-0 continues at offset {offset}, not {end}"
+    return lines
+
+
+def set_configs(cluster, kind, name, configs):
+    rows = [{"name": key, "value": value} for key, value in configs.items()]
+    resource = {"resource_type": kind, "resource_name": name, "configs": rows}
+    cluster.call("IncrementalAlterConfigs", 1, {"resources": [resource]})
+
+
+def member_caller(cluster, topic):
+    """The `call` of a member of a share group or a streams group that reads partition 0 of `topic`."""
+
+    def call(api, fields):
+        if api in ("ShareFetch", "ShareAcknowledge"):
+            node = cluster.leader(topic, 0)
+        else:
+            node = cluster.coordinator(fields["group_id"]) if "group_id" in fields else 1
+        return cluster.call(api, APIS[api].versions[1], fields, node)
+
+    return call
 
 
 def produce_idempotent(cluster, producer_id):
@@ -56,9 +106,9 @@ def offsets(offset, topic="orders"):
     return [{"name": topic, "partitions": rows}]
 
 
-def commit(cluster, group, offset, member="", generation=-1):
+def commit(cluster, group, offset, member="", generation=-1, topic="orders"):
     request = {"group_id": group, "member_id": member, "generation_id_or_member_epoch": generation}
-    cluster.call("OffsetCommit", 9, request | {"topics": offsets(offset)}, cluster.coordinator(group))
+    cluster.call("OffsetCommit", 9, request | {"topics": offsets(offset, topic)}, cluster.coordinator(group))
 
 
 def end_transaction(cluster, name, producer_id, epoch, committed):
@@ -67,8 +117,8 @@ def end_transaction(cluster, name, producer_id, epoch, committed):
 
 
 class Workload:
-    def __init__(self, cluster, apis):
-        self.cluster, self.apis = cluster, apis
+    def __init__(self, cluster):
+        self.cluster, self.features = cluster, cluster.features
         self.acknowledged = {}  # (topic, partition, offset): (visibility, key, value)
 
     def write(self, topic, partition, pairs, visibility="committed", **options):
@@ -76,22 +126,26 @@ class Workload:
         for offset, pair in enumerate(pairs, base):
             self.acknowledged[topic, partition, offset] = (visibility, *pair)
 
-    def run(self):
+    def run(self, subjects):
+        """`subjects` are modules of subjects.py."""
         self.plain_topics()
         self.compacted_topic()
+        for subject in subjects:
+            subject.write(self)
         steps = {
             "IncrementalAlterConfigs": self.configs,
+            "ottla.balancer.mode": self.balancer_settings,
             "JoinGroup": self.classic_group,
             "ConsumerGroupHeartbeat": self.consumer_group,
             "AlterUserScramCredentials": self.users,
             "CreateAcls": self.acls,
             "AlterClientQuotas": self.quotas,
-            "EndTxn": self.transactions,
             "ShareFetch": self.share_group,
             "StreamsGroupHeartbeat": self.streams_group,
+            "EndTxn": self.transactions,  # Last, because one of them expires soon.
         }
-        for api, step in steps.items():
-            if api in self.apis:
+        for feature, step in steps.items():
+            if feature in self.features:
                 step()
         return self
 
@@ -127,8 +181,13 @@ class Workload:
         changes = [(2, "orders", "max.message.bytes", "500000"), (4, "", "log.cleaner.min.cleanable.ratio", "0.4")]
         changes += [(4, "1", "message.max.bytes", "900000"), (32, "consumer", "consumer.session.timeout.ms", "60000")]
         for kind, name, key, value in changes:
-            resource = {"resource_type": kind, "resource_name": name, "configs": [{"name": key, "value": value}]}
-            self.cluster.call("IncrementalAlterConfigs", 1, {"resources": [resource]})
+            set_configs(self.cluster, kind, name, {key: value})
+
+    def balancer_settings(self):
+        """The mode is the one that a new cluster stores by itself, in which nothing moves while all brokers run."""
+        values = {"repair.delay.ms": HOUR, "interval.ms": 500, "max.moves.per.broker": 8, "disk.max.percent": 100}
+        values |= {"bytes.per.second": 90_000_000, "excluded.topics": "orders,comp*"}
+        set_configs(self.cluster, 4, "", {f"ottla.balancer.{key}": str(value) for key, value in values.items()})
 
     def classic_group(self):
         node = self.cluster.coordinator("classic")
@@ -161,22 +220,16 @@ class Workload:
         self.cluster.call("ConsumerGroupHeartbeat", 1, request, self.cluster.coordinator("consumer"))
         commit(self.cluster, "consumer", 8, "member-1", request["member_epoch"])
 
-    def call_for_member(self, api, fields):
-        if api in ("ShareFetch", "ShareAcknowledge"):
-            node = self.cluster.leader("orders", 0)
-        else:
-            node = self.cluster.coordinator(fields["group_id"]) if "group_id" in fields else 1
-        return self.cluster.call(api, APIS[api].versions[1], fields, node)
-
     def share_group(self):
         """It has accepted the first three records of orders-0."""
-        member = ShareMember(self.call_for_member, "queue", "orders").work()
+        member = ShareMember(member_caller(self.cluster, "orders"), "queue", "orders").work()
         member.in_session("ShareAcknowledge", [{"first_offset": 0, "last_offset": 0, "acknowledge_types": [1]}])
         member.leave()
 
     def streams_group(self):
         topology = counting_topology("streams", "orders")
-        StreamsMember(self.call_for_member, "streams", topology).stable().commit("orders", 6).leave()
+        member = StreamsMember(member_caller(self.cluster, "orders"), "streams", topology)
+        member.stable().commit("orders", 6).leave()
 
     def users(self):
         for user, (number, digest) in contents.USERS.items():
@@ -238,10 +291,10 @@ class Workload:
 
     def write_last(self):
         """What a kill right afterwards leaves in the journal alone."""
-        if "ShareFetch" in self.apis:  # The same release has journal 2, in which large batches bypass the journal.
+        if "ShareFetch" in self.features:  # The same release has journal 2, in which large batches bypass the journal.
             for number in range(4):
                 self.write("indexed", 0, [(None, b"large-%d " % number * 10_000)])
-        if "OffsetCommit" in self.apis:
+        if "OffsetCommit" in self.features:
             commit(self.cluster, "simple", 4)
         self.write("last", 0, [(b"k%d" % number, LAST_VALUE) for number in range(3)])
 
