@@ -5,7 +5,8 @@ ottla_module(node SERVER COLD
         directories/incarnation_files.cc directories/log_directories.cc directories/node_storage.cc
     UNIT partitions/initial_topics.cc partitions/lost_replicas.cc partitions/name_turns.cc
         partitions/overridden_settings.cc partitions/partition_inventory.cc partitions/partition_manager.cc
-        partitions/partition_work.cc partitions/tiered_topics.cc membership/address_check.cc membership/membership.cc
+        partitions/log_placement.cc partitions/partition_work.cc partitions/tiered_topics.cc
+        membership/address_check.cc membership/membership.cc
         membership/node_registration.cc membership/quorum_watch.cc membership/registrations.cc membership/stall_watch.cc
         membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc

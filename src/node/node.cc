@@ -28,7 +28,7 @@ Node::Node(broker::NodeFacts& facts,
                facts,
                control_,
                [this](const Uuid& id) {
-                   partitions_.avoid_directory(id);
+                   partitions_.placement().avoid_directory(id);
                    membership_.lost(id);
                }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),
@@ -111,13 +111,13 @@ Task<Status> Node::join_quorum() {
 
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     Runtime& runtime = lifecycle_.runtime();
-    CO_TRY_STATUS(partitions_.refuse_tiered_logs(*quorum_.image()));
+    CO_TRY_STATUS(partitions_.inventory().refuse_tiered_logs(*quorum_.image()));
     CO_TRY_STATUS(co_await metadata_.wait_for_lost_logs());
     // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
     const bool is_known = quorum_.image()->broker(facts_.id) != nullptr;
     if (facts_.is_broker) {
-        const bool lacks_logs =
-            partitions_.report_missing(*quorum_.image(), storage_.directories().absent_logs());
+        const bool lacks_logs = partitions_.inventory().report_missing(
+            *quorum_.image(), storage_.directories().absent_logs());
         CO_TRY_STATUS(co_await registration_.register_broker(std::move(listeners), lacks_logs));
     }
     CO_TRY_STATUS(co_await metadata_.load_image());
@@ -131,7 +131,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
         runtime.spawn(report_usage(lifecycle_, control_, membership_));
     }
     requests_.assign_misplaced();
-    partitions_.report_strays();
+    partitions_.inventory().report_strays();
     co_return Status();
 }
 

@@ -73,7 +73,7 @@ Task<Status> ControllerRequests::assign_directories(std::vector<broker::Assigned
 /// In the background: it waits for metadata that this node has to apply.
 void ControllerRequests::assign_misplaced() {
     if (broker_epoch().value() < 0) return;
-    std::vector<broker::AssignedLog> logs = node_.partitions.take_misplaced();
+    std::vector<broker::AssignedLog> logs = node_.partitions.placement().take_misplaced();
     if (!logs.empty()) node_.lifecycle.runtime().spawn(assign_in_background(std::move(logs)));
 }
 

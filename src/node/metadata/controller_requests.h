@@ -39,7 +39,9 @@ public:
     void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override {
         node_.metadata.recreate_log(key, epoch);
     }
-    void log_moved(const broker::AssignedLog& log) override { node_.partitions.moved(log); }
+    void log_moved(const broker::AssignedLog& log) override {
+        node_.partitions.placement().moved(log);
+    }
 
 private:
     Task<> assign_in_background(std::vector<broker::AssignedLog> logs);

@@ -8,18 +8,14 @@
 
 #include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
-#include "base/settings/quorum.h"
-#include "base/uuid.h"
 #include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "metadata/balancer_state.h"
 #include "metadata/changes.h"
-#include "metadata/directory_ids.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/workers.h"
 #include "replication/partition_metadata.h"
-#include "storage/disk/offset_checkpoint.h"
 
 namespace ottla::node {
 namespace {
@@ -40,13 +36,6 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
 }
 
-/// Apache Kafka looks for no topics there.
-bool is_only_for_metadata(const Settings& settings, const std::string& path) {
-    if (settings.find(setting::kMetadataLogDir) != path) return false;
-    return std::ranges::count(settings.list(setting::kLogDirs), path) == 0 &&
-           std::ranges::count(settings.list(setting::kLogDir), path) == 0;
-}
-
 }  // namespace
 
 PartitionManager::PartitionManager(const broker::NodeFacts& facts,
@@ -56,17 +45,20 @@ PartitionManager::PartitionManager(const broker::NodeFacts& facts,
       effective_(std::make_shared<const metadata::EffectiveSettings>(facts.settings, facts.id)),
       control_(control),
       log_(log),
+      inventory_(facts, log),
+      placement_(facts, log),
       turn_ended_(control.runtime()),
       behind_(control.runtime()) {}
 
-const metadata::Partition* PartitionManager::partition_in(const metadata::MetadataImage& image,
-                                                          const broker::PartitionKey& key) {
-    const metadata::TopicPtr topic = image.topic(key.topic_id);
-    return topic ? topic->partition(key.index) : nullptr;
+void PartitionManager::found(const std::vector<storage::FoundLog>& logs,
+                             std::vector<storage::FoundCopy> copies,
+                             std::vector<storage::ServedDirectory> directories) {
+    inventory_.add(logs, std::move(copies));
+    placement_.add_directories(std::move(directories));
 }
 
 Task<Status> PartitionManager::load(metadata::ImagePtr image) {
-    CO_TRY_STATUS(refuse_tiered_logs(*image));
+    CO_TRY_STATUS(inventory_.refuse_tiered_logs(*image));
     take_settings(*image);
     take_brokers(*image);
     if (effective_->settings().text(setting::kOttlaDurability) == "relaxed") {
@@ -221,7 +213,7 @@ void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& 
     for (const PartitionIndex index : change.partitions) {
         const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
         if (now == nullptr || !now->has_replica(facts_.id)) plan_removal(topic, index, why, plan);
-        if (now == nullptr) former_.erase({topic.id, index});
+        if (now == nullptr) placement_.forget({topic.id, index});
     }
 }
 
@@ -229,23 +221,19 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
                                     PartitionIndex index,
                                     Error why,
                                     Plan& plan) {
-    const auto here = hosted_.find({topic.id, index});
-    if (here == hosted_.end()) return;
-    --logs_in_directory_[here->second];
-    if (directories_.size() + failed_.size() > 1)
-        former_.insert_or_assign(here->first, here->second);
+    const broker::PartitionKey key{topic.id, index};
+    if (!placement_.remove(key)) return;
     RoleChange role;
-    role.key = here->first;
+    role.key = key;
     role.gone = std::move(why);
     FileWork files;
     files.kind = FileWork::Kind::remove;
-    files.key = here->first;
+    files.key = key;
     files.name = {topic.name, index};
-    const ShardIndex owner = broker::owner_of(here->first, facts_.shard_count);
+    const ShardIndex owner = broker::owner_of(key, facts_.shard_count);
     plan.names_in_use.insert(files.name);
     plan.roles[owner].push_back(std::move(role));
     plan.removals[owner].push_back(std::move(files));
-    hosted_.erase(here);
 }
 
 Task<> PartitionManager::plan_topic(const metadata::MetadataImage& image,
@@ -277,10 +265,10 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);
     role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
-    if (hosted_.contains(role.key)) {
-        note_unassigned(*partition, role.key);
-    } else {
+    if (!placement_.is_hosted(role.key)) {
         plan_log(image, *partition, role, plan);
+    } else if (image_) {
+        placement_.note_unassigned(*image_, *partition, role.key);
     }
     plan.roles[broker::owner_of(role.key, facts_.shard_count)].push_back(std::move(role));
 }
@@ -292,110 +280,20 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     FileWork files;
     files.key = role.key;
     files.name = role.name;
-    claim_log(files);
-    if (!image_ && plan_offline(partition, files, role)) return;
-    files.log_dir = files.found ? files.found->log_dir : choose_directory(image, partition);
-    const auto former = former_.extract(files.key);
-    if (!former.empty() && !files.found) files.log_dir = former.mapped();
-    ++logs_in_directory_[files.log_dir];
-    hosted_.emplace(files.key, files.log_dir);
+    inventory_.claim_log(files);
+    if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return;
+    files.log_dir = placement_.place(image, partition, files);
     role.is_tiered = facts_.object_stores.empty() && is_tiered(image, role.name.topic);
-    role.is_offline = role.must_report_offline =
-        std::ranges::count(failed_, files.log_dir, &storage::ServedDirectory::path) != 0;
+    role.is_offline = role.must_report_offline = placement_.has_failed_at_startup(files.log_dir);
     if (role.is_tiered || role.is_offline) return;
-    take_copies(files);
-    note_misplaced(partition, files);
+    inventory_.take_copies(files);
+    placement_.note_misplaced(partition, files);
     const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name);
     if (is_free && !files.found && !files.replaces && files.copies.empty()) {
         role.new_log_in = files.log_dir;
         return;
     }
     plan.openings[broker::owner_of(files.key, facts_.shard_count)].push_back(std::move(files));
-}
-
-/// The directory that the metadata names, else the one with the fewest logs. Cordoned and failed ones come last.
-std::string PartitionManager::choose_directory(const metadata::MetadataImage& image,
-                                               const metadata::Partition& partition) {
-    const Uuid wanted = partition.directory_of(facts_.id);
-    const metadata::Broker* self = image.broker(facts_.id);
-    const auto burden = [&](const storage::ServedDirectory& directory) {
-        const bool cordoned = self != nullptr && self->is_cordoned(directory.directory_id);
-        const bool has_failed =
-            avoided_.contains(directory.directory_id) ||
-            (self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0);
-        return std::tuple{has_failed, is_only_for_metadata(facts_.settings, directory.path),
-                          cordoned, logs_in_directory_[directory.path]};
-    };
-    const storage::ServedDirectory* chosen = nullptr;
-    for (const storage::ServedDirectory& directory : directories_) {
-        if (!wanted.is_zero() && directory.directory_id == wanted) return directory.path;
-        if (chosen == nullptr || burden(directory) < burden(*chosen)) chosen = &directory;
-    }
-    CHECK(chosen != nullptr, "a broker serves at least one directory");
-    return chosen->path;
-}
-
-/// Of several under this name the topic's own.
-void PartitionManager::claim_log(FileWork& work) {
-    const auto [first, last] = unclaimed_.equal_range(work.name);
-    if (first == last) return;
-    const auto is_own = [&work](const auto& one) {
-        return storage::may_be_damaged_id(one.second.topic_id, work.key.topic_id);
-    };
-    const auto own = std::find_if(first, last, is_own);
-    const bool same = own != last;
-    auto node = unclaimed_.extract(same ? own : first);
-    storage::FoundLog& log = node.mapped();
-    log.rewrite_topic_id = same && log.topic_id != work.key.topic_id;
-    if (same) log.topic_id = work.key.topic_id;
-    (same ? work.found : work.replaces) = std::move(log);
-}
-
-void PartitionManager::take_copies(FileWork& work) {
-    std::erase_if(copies_, [&work](storage::FoundCopy& copy) {
-        const bool of_it = copy.name == work.name &&
-                           (copy.topic_id.is_zero() || copy.topic_id == work.key.topic_id);
-        if (of_it) work.copies.push_back(std::move(copy));
-        return of_it;
-    });
-}
-
-/// With a single directory the controller knows without being told (KIP-858), unless it believes in one that is gone:
-/// a replica there may not lead.
-void PartitionManager::note_misplaced(const metadata::Partition& partition, const FileWork& work) {
-    const Uuid known = partition.directory_of(facts_.id);
-    const bool is_implied =
-        directories_.size() + failed_.size() < 2 && metadata::is_reserved_directory(known);
-    if (is_implied && known != metadata::kUnassignedDirectory) return;
-    const auto at = std::ranges::find(directories_, work.log_dir, &storage::ServedDirectory::path);
-    if (at->directory_id == known) return;
-    misplaced_.push_back({work.key, work.log_dir});
-}
-
-/// A leader raises the partition epoch by giving up its directory assignment (features/followers/isr_proposer.cc).
-void PartitionManager::note_unassigned(const metadata::Partition& partition,
-                                       const broker::PartitionKey& key) {
-    if (!image_ || partition.directory_of(facts_.id) != metadata::kUnassignedDirectory) return;
-    const metadata::Partition* const before = partition_in(*image_, key);
-    if (before == nullptr || before->partition_epoch == partition.partition_epoch) return;
-    if (before->directory_of(facts_.id) == metadata::kUnassignedDirectory) return;
-    misplaced_.push_back({key, hosted_.at(key)});
-}
-
-bool PartitionManager::is_unplaced(const broker::PartitionKey& key) const {
-    const metadata::Partition* const partition = partition_in(*image_, key);
-    if (partition == nullptr || !hosted_.contains(key)) return false;
-    const Uuid known = partition->directory_of(facts_.id);
-    return known != metadata::kLostDirectory &&
-           std::ranges::count(directories_, known, &storage::ServedDirectory::directory_id) == 0;
-}
-
-void PartitionManager::moved(const broker::AssignedLog& log) {
-    const auto here = hosted_.find(log.key);
-    if (here == hosted_.end()) return;
-    --logs_in_directory_[here->second];
-    ++logs_in_directory_[log.log_dir];
-    here->second = log.log_dir;
 }
 
 Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
@@ -455,6 +353,23 @@ void PartitionManager::work_behind(FilesByShard works) {
     }
 }
 
+void PartitionManager::work_on_unclaimed(FileWork::Kind kind, std::vector<storage::FoundLog> logs) {
+    FilesByShard works;
+    for (storage::FoundLog& log : logs) {
+        FileWork work;
+        work.kind = kind;
+        work.key = {log.topic_id, log.name.partition};
+        work.name = log.name;
+        work.found = std::move(log);
+        works[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
+    }
+    work_behind(std::move(works));
+}
+
+void PartitionManager::finish_deletions(const std::set<Uuid>& former_topics) {
+    work_on_unclaimed(FileWork::Kind::discard, inventory_.take_obsolete(*image_, former_topics));
+}
+
 Task<> PartitionManager::work_in_turn(ShardIndex owner,
                                       std::vector<FileWork> works,
                                       NameTurns::Ticket ticket) {
@@ -500,13 +415,7 @@ Task<> PartitionManager::resign() {
 /// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
 Task<> PartitionManager::close() {
     is_closing_ = true;
-    if (image_ == nullptr) {
-        FilesByShard works;
-        for (const auto& [name, log] : unclaimed_) {
-            if (unclaimed_.count(name) == 1) plan_unclaimed(FileWork::Kind::open, log, works);
-        }
-        work_behind(std::move(works));
-    }
+    if (image_ == nullptr) work_on_unclaimed(FileWork::Kind::open, inventory_.take_unambiguous());
     while (turns_.batches() != 0) (void)co_await turn_ended_.wait();
     co_await behind_.close();
 }

@@ -24,7 +24,9 @@
 
 #include "base/time_slice.h"
 #include "metadata/delta.h"
+#include "node/partitions/log_placement.h"
 #include "node/partitions/name_turns.h"
+#include "node/partitions/partition_inventory.h"
 #include "node/partitions/partition_work.h"
 #include "shard/shard.h"
 #include "storage/directory/log_directory.h"
@@ -39,15 +41,8 @@ public:
     void found(const std::vector<storage::FoundLog>& logs,
                std::vector<storage::FoundCopy> copies,
                std::vector<storage::ServedDirectory> directories);
-    /// invalid_argument when the metadata has logs of this node in a directory that is not served, and they
-    /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
-    /// With ottla.rebuild.lost.directories, it returns what to wait for instead (lost_replicas.h); empty: nothing.
-    [[nodiscard]] Result<std::string> check_lost_logs(const metadata::MetadataImage& image) const;
-    /// On a node without a store, fails if a directory has a log of a tiered topic (tiered_topics.h). Such logs stay closed.
-    [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
-    /// Before `load`: logs those of `absent` that the cluster counts on and no directory has. False: there is none.
-    [[nodiscard]] bool report_missing(const metadata::MetadataImage& image,
-                                      const std::vector<storage::FoundLog>& absent) const;
+    [[nodiscard]] PartitionInventory& inventory() { return inventory_; }
+    [[nodiscard]] LogPlacement& placement() { return placement_; }
     /// The first image of this process: every partition of this broker, open when it returns.
     Task<Status> load(metadata::ImagePtr image);
     /// The next one.
@@ -59,25 +54,14 @@ public:
     Task<> resign();
     /// Returns when no work on files is left; those that wait for space have to be told before.
     Task<> close();
-    /// A log is in another directory now.
-    void moved(const broker::AssignedLog& log);
-    /// Logs that were opened since the last call in another directory than the metadata says.
-    [[nodiscard]] std::vector<broker::AssignedLog> take_misplaced() {
-        return std::exchange(misplaced_, {});
+    /// LogPlacement::is_unplaced, at the image that the shards show.
+    [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const {
+        return placement_.is_unplaced(*image_, key);
     }
-    /// It is hosted, and the metadata names none of the directories that are served.
-    [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const;
-    /// It has just failed. The metadata says so only later, and on a single node never.
-    void avoid_directory(const Uuid& id) { avoided_.insert(id); }
     /// After load: deletes the logs of `former_topics` that are gone, and of partitions that other brokers serve now.
     void finish_deletions(const std::set<Uuid>& former_topics);
-    /// Nothing in the image knows them: call after the first apply that is up to date.
-    void report_strays() const;
 
 private:
-    static const metadata::Partition* partition_in(const metadata::MetadataImage& image,
-                                                   const broker::PartitionKey& key);
-
     using FilesByShard = std::map<ShardIndex, std::vector<FileWork>>;
     struct Plan {
         std::map<ShardIndex, std::vector<RoleChange>> roles;
@@ -113,22 +97,11 @@ private:
                   const metadata::Partition& partition,
                   RoleChange& role,
                   Plan& plan);
-    [[nodiscard]] bool is_lost(const TopicPartition& name, const Uuid& directory) const;
-    /// The failed directory that has this id, or may have it because its own is unknown. Null if none.
-    [[nodiscard]] const storage::ServedDirectory* failed_directory(const Uuid& id) const;
-    /// Of the first image. False: the replica is not in a failed directory.
-    bool plan_offline(const metadata::Partition& partition, const FileWork& work, RoleChange& role);
-    void plan_unclaimed(FileWork::Kind kind, storage::FoundLog log, FilesByShard& works) const;
-    void claim_log(FileWork& work);
-    void take_copies(FileWork& work);
-    void note_misplaced(const metadata::Partition& partition, const FileWork& work);
-    void note_unassigned(const metadata::Partition& partition, const broker::PartitionKey& key);
-    [[nodiscard]] std::string choose_directory(const metadata::MetadataImage& image,
-                                               const metadata::Partition& partition);
     Task<> change_roles_of(Plan& plan, metadata::ImagePtr image);
     Task<> open_now(Plan plan, metadata::ImagePtr image);
     /// Each batch once its names are free.
     void work_behind(FilesByShard works);
+    void work_on_unclaimed(FileWork::Kind kind, std::vector<storage::FoundLog> logs);
     Task<> work_in_turn(ShardIndex owner, std::vector<FileWork> works, NameTurns::Ticket ticket);
     /// Returns those that lack space.
     Task<std::vector<FileWork>> work_on(ShardIndex owner, std::vector<FileWork> works);
@@ -144,20 +117,8 @@ private:
     replication::ActiveBrokersPtr active_;
     broker::Shard& control_;
     Logger& log_;
-    /// A directory that was lost for a while may bring another topic's log of a name.
-    std::multimap<TopicPartition, storage::FoundLog> unclaimed_;
-    std::vector<storage::ServedDirectory> directories_;
-    /// Those that failed at startup; not among `directories_`.
-    std::vector<storage::ServedDirectory> failed_;
-    std::set<Uuid> avoided_;
-    std::map<std::string, size_t> logs_in_directory_;
-    /// Those of this broker, with the directory of each.
-    std::map<broker::PartitionKey, std::string> hosted_;
-    /// Where the logs were of partitions that moved away. One that comes back goes there again: if that directory has
-    /// failed it still has the old folder, and a start refuses a log that is in two.
-    std::map<broker::PartitionKey, std::string> former_;
-    std::vector<storage::FoundCopy> copies_;
-    std::vector<broker::AssignedLog> misplaced_;
+    PartitionInventory inventory_;
+    LogPlacement placement_;
     NameTurns turns_;
     bool is_closing_ = false;
     Event turn_ended_;
