@@ -2,6 +2,7 @@
 """Memory and descriptors stay within their budgets, and a shortage only delays."""
 import concurrent.futures
 import contextlib
+import pathlib
 import resource
 import threading
 import time
@@ -29,18 +30,27 @@ def fill(broker, partitions, size, batches=1):
     broker.restart("stop")
 
 
+def fetch(client, offsets, partition_max_bytes):
+    """The partitions that returned records."""
+    wanted = [{"partition": index, "fetch_offset": offset, "partition_max_bytes": partition_max_bytes}
+              for index, offset in offsets.items()]
+    response = client.succeed("Fetch", 6, {"replica_id": -1, "max_wait_ms": 500, "min_bytes": 1, "max_bytes": 50 * MEBI,
+                                           "topics": [{"topic": "t", "partitions": wanted}]}, retried=set())
+    return [found["partition_index"] for found in response["responses"][0]["partitions"] if found["records"]]
+
+
+def bytes_read(broker):
+    return int(pathlib.Path(f"/proc/{broker.process.pid}/io").read_text().split()[1])
+
+
 def consume(broker, partitions, batches, partition_max_bytes, start=None):
     offsets = dict.fromkeys(range(partitions), 0)
     with connect(broker) as client:
         if start:
             start.wait()
-        while wanted := [{"partition": index, "fetch_offset": offset, "partition_max_bytes": partition_max_bytes}
-                         for index, offset in offsets.items() if offset < batches]:
-            response = client.succeed("Fetch", 6, {"replica_id": -1, "max_wait_ms": 500, "min_bytes": 1,
-                                                   "max_bytes": 50 * MEBI,
-                                                   "topics": [{"topic": "t", "partitions": wanted}]}, retried=set())
-            for found in response["responses"][0]["partitions"]:
-                offsets[found["partition_index"]] += bool(found["records"])
+        while wanted := {index: offset for index, offset in offsets.items() if offset < batches}:
+            for index in fetch(client, wanted, partition_max_bytes):
+                offsets[index] += 1
 
 
 def consume_at_once(consumers, *arguments):
@@ -70,6 +80,26 @@ class Resources(unittest.TestCase):
             fill(broker, 4, 6 * MEBI)
             consume_at_once(40, broker, 4, 1, 1000)
             self.expect_peak_below(broker, 160)
+
+    def test_a_fetch_of_batches_above_its_size_reads_few_partitions_for_nothing(self):
+        with Limited(4096, "ottla.shards=2") as broker:
+            fill(broker, 400, 60_000)
+            with connect(broker) as client:
+                before = bytes_read(broker)
+                self.assertEqual(fetch(client, dict.fromkeys(range(400), 0), 50_000), [0])
+                self.assertLess(bytes_read(broker) - before, 100 * 60_000)
+            consume(broker, 60, 1, 50_000)
+
+    def test_some_batches_above_the_fetch_size_hold_back_no_other_partition(self):
+        with Limited(4096, "ottla.shards=1") as broker:
+            fill(broker, 100, 1000)
+            large = range(2, 100, 3)
+            with connect(broker) as client:
+                produce(client, "t", large, batch([b"x" * 60_000], timestamp=int(time.time() * 1000)))
+            broker.restart("stop")
+            with connect(broker) as client:
+                found = fetch(client, {index: int(index in large) for index in range(100)}, 10_000)
+            self.assertEqual(found, [index for index in range(100) if index not in large])
 
     def test_responses_from_the_page_cache_take_no_descriptors_from_the_logs(self):
         with Limited(512, "ottla.shards=4") as broker:

@@ -12,6 +12,9 @@ namespace {
 
 /// A response counts as full once so many batches did not fit. Each attempt may be a read from the disk.
 constexpr size_t kMaxMisfits = 2;
+/// A batch above its partition's limit is read for nothing, unless it is the first of the response. A fetch stops
+/// reading from the disk once such reads outnumber the useful ones by this much.
+constexpr size_t kMaxWastedReads = 8;
 /// How many partitions of a fetch are looked at for reads that can run in parallel.
 constexpr size_t kPrefetchWindow = 16;
 
@@ -77,6 +80,7 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
     results.reserve(wanted.size());
     size_t total = 0;
     size_t misfits = 0;
+    size_t wasted_reads_left = kMaxWastedReads;
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
     for (const auto& [key, position] : wanted) {
         replication::Partition* partition = partitions_.find(key);
@@ -85,14 +89,20 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
             results.push_back({.error = partitions_.why_missing(key).code});
             continue;
         }
-        const size_t left = misfits == kMaxMisfits ? 0 : max_bytes - std::min(total, max_bytes);
-        if (left != 0 && partition->log().is_cold(position.from))
-            prefetch(caller, std::span(wanted).subspan(results.size()), left);
+        const bool is_cold = partition->log().is_cold(position.from);
+        const bool is_skipped = misfits == kMaxMisfits || (is_cold && wasted_reads_left == 0);
+        const size_t left = is_skipped ? 0 : max_bytes - std::min(total, max_bytes);
+        if (left != 0 && is_cold) prefetch(caller, std::span(wanted).subspan(results.size()), left);
         auto reading = read_one(*partition, caller, position, left, total == 0 && may_exceed);
         replication::FetchAnswer result = co_await std::move(reading);
         total += result.records.size();
-        if (left != 0 && left < position.max_bytes && result.has_more && result.records.empty()) {
+        const bool did_not_fit = left != 0 && result.has_more && result.records.empty();
+        if (did_not_fit && left < position.max_bytes) {
             ++misfits;
+        } else if (is_cold && did_not_fit && position.max_bytes != 0) {
+            --wasted_reads_left;
+        } else if (is_cold && !result.records.empty()) {
+            ++wasted_reads_left;
         }
         results.push_back(std::move(result));
     }
