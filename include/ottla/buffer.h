@@ -20,6 +20,8 @@
 #include <utility>
 #include <vector>
 
+#include "ottla/allocation_cache.h"
+
 namespace ottla {
 
 class Block;
@@ -72,7 +74,8 @@ private:
     std::atomic<uint32_t> references_{1};
     std::byte* data_;
     size_t capacity_;
-    size_t alignment_;  // 0: borrowed
+    /// 0: borrowed. Up to that of the heap, the bytes follow the Block in one allocation.
+    size_t alignment_;
     BlockHome* home_;
 };
 
@@ -135,6 +138,8 @@ private:
 /// Buffers in order. Its size is kept, so asking costs nothing.
 class Chain {
 public:
+    using Pieces = CachedVector<Buffer>;
+
     Chain() = default;
     Chain(Buffer buffer) { append(std::move(buffer)); }  // NOLINT: one buffer is a chain
     void append(Buffer buffer) {
@@ -149,14 +154,14 @@ public:
     }
     [[nodiscard]] size_t size() const { return size_; }
     [[nodiscard]] bool empty() const { return size_ == 0; }
-    [[nodiscard]] const std::vector<Buffer>& pieces() const { return pieces_; }
+    [[nodiscard]] const Pieces& pieces() const { return pieces_; }
     /// One contiguous buffer: the only piece itself, or a copy of all.
     [[nodiscard]] Buffer flatten() const;
     /// Equality of contents, however they are cut.
     bool operator==(const Chain& other) const;
 
 private:
-    std::vector<Buffer> pieces_;
+    Pieces pieces_;
     size_t size_ = 0;
 };
 

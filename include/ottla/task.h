@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "ottla/check.h"
-#include "ottla/frame_cache.h"
+#include "ottla/allocation_cache.h"
 
 namespace ottla {
 

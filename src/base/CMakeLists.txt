@@ -7,7 +7,7 @@ ottla_module(base EXCEPTIONS
         settings/process.cc settings/quorum.cc settings/quotas.cc settings/remote_storage.cc settings/replication.cc
         settings/requests.cc settings/resources.cc settings/sasl.cc settings/share_delivery.cc settings/share_groups.cc
         settings/tls.cc settings/topic.cc settings/transactions.cc settings_document.cc sync.cc transport.cc uuid.cc
-        settings/balancer.cc settings/registry.cc frame_cache.cc
+        settings/balancer.cc settings/registry.cc allocation_cache.cc
     UNIT crc32c.cc
     UNIT json.cc
     UNIT version.cc

@@ -4,12 +4,27 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <type_traits>
 
 #include "ottla/check.h"
 
 namespace ottla {
 
+namespace {
+
+constexpr size_t kHeapAlignment = alignof(std::max_align_t);
+constexpr size_t kBlockHeaderBytes =
+    (sizeof(Block) + kHeapAlignment - 1) / kHeapAlignment * kHeapAlignment;
+
+}  // namespace
+
 Block* Block::create(size_t capacity, size_t alignment, BlockHome* home) {
+    CHECK(alignment != 0 && capacity <= PTRDIFF_MAX, "a block has an alignment and a real size");
+    if (alignment <= kHeapAlignment) {
+        void* const memory = AllocationCache::allocate(kBlockHeaderBytes + capacity);
+        std::byte* const data = static_cast<std::byte*>(memory) + kBlockHeaderBytes;
+        return new (memory) Block(data, capacity, alignment, home);
+    }
     auto* data = static_cast<std::byte*>(::operator new(capacity, std::align_val_t(alignment)));
     return new Block(data, capacity, alignment, home);
 }
@@ -19,8 +34,12 @@ Block* Block::borrow(std::span<std::byte> memory, BlockHome& home) {
 }
 
 void Block::destroy(Block* block) noexcept {
-    if (block->alignment_ != 0)
+    if (block->alignment_ > kHeapAlignment) {
         ::operator delete(block->data_, std::align_val_t(block->alignment_));
+    } else if (block->alignment_ != 0) {
+        static_assert(std::is_trivially_destructible_v<Block>);
+        return AllocationCache::release(block, kBlockHeaderBytes + block->capacity_);
+    }
     delete block;
 }
 

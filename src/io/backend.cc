@@ -10,7 +10,7 @@
 #include "io/runtime_loop.h"
 #include "io/signals.h"
 #include "io/tcp_transport.h"
-#include "ottla/frame_cache.h"
+#include "ottla/allocation_cache.h"
 
 namespace ottla::io {
 
@@ -20,15 +20,6 @@ constexpr Duration kNoLimit = kNever.since_start;
 constexpr Duration kQuietStep = std::chrono::milliseconds(1);
 
 Task<> run_main(Task<int> main, std::optional<int>& result) { result = co_await std::move(main); }
-
-/// None under a sanitizer, which would miss the use of a frame after its end.
-std::unique_ptr<FrameCache> make_frame_cache() {
-#ifdef OTTLA_SANITIZED
-    return nullptr;
-#else
-    return std::make_unique<FrameCache>();
-#endif
-}
 
 }  // namespace
 
@@ -112,7 +103,7 @@ void Backend::World::start_workers() {
 }
 
 void Backend::World::serve(Shard& shard) {
-    const auto frames = make_frame_cache();
+    const auto allocations = std::make_unique<AllocationCache>();
     while (!stopping.load(std::memory_order_acquire)) shard.loop.step(kNoLimit);
 }
 
@@ -172,7 +163,7 @@ int Backend::run(Task<int> main) {
             start_thread(name, ThreadKind::prompt, [&world, i] { world.serve(*world.shards[i]); }));
     }
     schedule_as(ThreadKind::prompt);
-    const auto frames = make_frame_cache();
+    const auto allocations = std::make_unique<AllocationCache>();
     RuntimeLoop& loop = *world.loops.front();
     loop.step(Duration::zero());  // The clock: main starts now, not when we were constructed.
     std::optional<int> result;

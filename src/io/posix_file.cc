@@ -287,7 +287,7 @@ Status PosixFile::read_through(int descriptor, ReadSource source, FileOp& op) co
 }
 
 Status PosixFile::write(FileOp& op, const Chain& bytes) const {
-    const std::vector<Buffer>& pieces = bytes.pieces();
+    const Chain::Pieces& pieces = bytes.pieces();
     std::array<iovec, kPiecesPerCall> vectors;
     size_t piece = 0;
     size_t written_of_piece = 0;
@@ -313,7 +313,7 @@ Status PosixFile::write(FileOp& op, const Chain& bytes) const {
 }
 
 Status PosixFile::write_staged(FileOp& op, std::span<std::byte> staging) const {
-    const std::vector<Buffer>& pieces = op.bytes.pieces();
+    const Chain::Pieces& pieces = op.bytes.pieces();
     size_t piece = 0;
     size_t copied_of_piece = 0;
     while (op.transferred < op.length) {

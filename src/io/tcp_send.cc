@@ -18,7 +18,7 @@ constexpr size_t kPiecesPerSend = 1024;  // IOV_MAX on Linux.
 /// A thread that copies inside the kernel is in the way of whoever wakes up on its core: a mebibyte would be
 /// for 100 to 300 us.
 constexpr size_t kBytesPerCall = 256UZ * 1024;
-using Pieces = std::vector<Buffer>;
+using Pieces = Chain::Pieces;
 
 void advance(const Pieces& pieces, SendPlace& place, size_t sent) {
     sent += place.of_piece;

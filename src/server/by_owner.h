@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "ottla/allocation_cache.h"
 #include "ottla/sync.h"
 #include "server/context.h"
 
@@ -27,8 +28,12 @@ class ByOwner {
 public:
     struct Group {
         std::vector<Item> items;
-        std::vector<Place> places;
+        CachedVector<Place> places;
     };
+    using Groups = std::map<ShardIndex,
+                            Group,
+                            std::less<>,
+                            CachedAllocator<std::pair<const ShardIndex, Group>>>;
 
     void expect_per_owner(size_t items) { expected_ = items; }
     void add(ShardIndex owner, Item item, Place place) {
@@ -40,15 +45,15 @@ public:
         group.items.push_back(std::move(item));
         group.places.push_back(place);
     }
-    [[nodiscard]] std::map<ShardIndex, Group>& groups() { return groups_; }
+    [[nodiscard]] Groups& groups() { return groups_; }
 
     /// `answers`: one list for each group, in the order of groups(). They are moved from.
     template <class Answer>
-    [[nodiscard]] std::vector<std::pair<Place, Answer>> with_places(
+    [[nodiscard]] CachedVector<std::pair<Place, Answer>> with_places(
         std::span<std::vector<Answer>> answers) const {
         size_t count = 0;
         for (const auto& list : answers) count += list.size();
-        std::vector<std::pair<Place, Answer>> placed;
+        CachedVector<std::pair<Place, Answer>> placed;
         placed.reserve(count);
         size_t which = 0;
         for (const auto& [owner, group] : groups_) {
@@ -61,7 +66,7 @@ public:
     }
 
 private:
-    std::map<ShardIndex, Group> groups_;
+    Groups groups_;
     size_t expected_ = 0;
 };
 
@@ -88,10 +93,10 @@ std::vector<Task<std::vector<Answer>>> calls_to_owners(const Context& context,
 
 /// Answers in no particular order, each with its place.
 template <class Answer, class Service, class Item, class Work>
-Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
-                                                Service& local,
-                                                ByOwner<Item> asked,
-                                                Work call) {
+Task<CachedVector<std::pair<Place, Answer>>> ask(Context context,
+                                                 Service& local,
+                                                 ByOwner<Item> asked,
+                                                 Work call) {
     if (asked.groups().size() == 1) {
         const auto only = asked.groups().begin();
         auto calling = call_to_owner(context, local, only->first, std::move(only->second.items),

@@ -517,7 +517,7 @@ Chain Connection::take_ready(bool& last, size_t& unused_bytes) {
 /// A large answer goes in several writes, and what is sent is let go.
 Task<Status> Connection::write(Chain together) {
     if (together.size() <= kWriteBytes) co_return co_await write_part(std::move(together));
-    std::vector<Buffer> pieces = together.pieces();
+    Chain::Pieces pieces = together.pieces();
     together = Chain();
     Chain part;
     for (Buffer& piece : pieces) {

@@ -193,7 +193,7 @@ private:
     std::vector<Buffer> carried_;  // frames from the shard that it came from
     std::unique_ptr<MovingConnection> moving_;
     Status broken_;  // the stream cannot be cut into frames any more
-    std::deque<Slot> answers_;
+    std::deque<Slot, CachedAllocator<Slot>> answers_;
     uint64_t first_sequence_ = 0;           // of answers_.front()
     broker::ReceiveMemory::Receiver arriving_;  // frames that are not being served yet
     broker::ClientBytes::Holder unsent_;        // answers

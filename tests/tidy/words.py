@@ -29,7 +29,7 @@ BANNED = [
     (r"\bstd\s*::\s*atomic\w*\b",
      _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
      "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
-    (r"\bthread_local\b", ("include/ottla/activity.h", "src/base/frame_cache.cc", "src/io/", "tests/unit/io/"),
+    (r"\bthread_local\b", ("include/ottla/activity.h", "src/base/allocation_cache.cc", "src/io/", "tests/unit/io/"),
      "pass the object instead"),
     (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/unit/raft/",), "configuration is read in src/app and passed down"),
     (r"(?<![\w.>:])(?:::)?\s*\b(pread|pwrite|preadv2?|pwritev2?|fsync|fdatasync|ftruncate|fallocate|mmap|munmap|"

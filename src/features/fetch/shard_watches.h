@@ -21,7 +21,7 @@ public:
     struct Shard {
         std::shared_ptr<broker::ShardWatch> watch;
         /// Of its partitions, in order.
-        std::vector<Place> places;
+        CachedVector<Place> places;
     };
 
     explicit ShardWatches(broker::PartitionReader& reader)

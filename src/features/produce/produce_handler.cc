@@ -224,6 +224,7 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
                                       transaction_of(context, request),
                                       context.session.client_key(context.client_id())};
     Appends appends = place_answers(context, request, response);
+    request = {};  // Freed before the wait, its memory serves the next request of the pipeline.
     std::span<uint8_t> has_failed_on;
     if (terms.acks == 0) {
         if (has_errors(response)) context.session.has_failed = true;
