@@ -209,7 +209,7 @@ class Limits(unittest.TestCase):
                     wire.receive()
                     served += 1
             self.assertGreater(served, 3000)
-        broker.wait_for_log("limit open_files reached")
+            broker.wait_for_log("limit open_files reached")
 
     def test_max_connections_per_ip_closes_the_surplus_at_once(self):
         with Broker("max.connections.per.ip=50", "max.connections.per.ip.overrides=127.0.0.1:2") as broker:
@@ -234,8 +234,7 @@ class Limits(unittest.TestCase):
             again.close()
             for wire in inside:
                 wire.close()
-        # Its lines are all here only once it has ended.
-        broker.wait_for_log("max.connections.per.ip")
+            broker.wait_for_log("max.connections.per.ip")
 
 
 if __name__ == "__main__":
