@@ -101,6 +101,8 @@ resources:
   limits: {memory: 2Gi}
 
 clusterDomain: cluster.local
+# How long the cluster's DNS may go on serving a pod's old address. A pod is ready no sooner after its start.
+dnsCacheSeconds: 30
 terminationGracePeriodSeconds: 60
 podAnnotations: {}
 podLabels: {}

@@ -113,6 +113,11 @@ class Rendering(unittest.TestCase):
             objects = helm("template", "ottla", CHART, "--no-hooks", *words).stdout
             self.assertEqual(re.findall(rb'ALLOW_NEW_CLUSTER: "(\w+)"', objects), [allowed])
 
+    def test_readiness_waits_for_dns_caches_also_with_the_values_of_an_older_chart(self):
+        for values, seconds in (({}, b"30"), ({"dnsCacheSeconds": None}, b"30"), ({"dnsCacheSeconds": 0}, b"0")):
+            objects = helm("template", "ottla", CHART, values=values).stdout
+            self.assertEqual(re.findall(rb"initialDelaySeconds: (\d+)", objects), [seconds])
+
     def test_settings_keep_their_values(self):
         config = {"log.segment.bytes": 1073741824, "log.cleaner.min.cleanable.ratio": 0.25, "x": "a\\b", "y": [1, 2]}
         config |= {"z": [1000000], "log.retention.ms": str(2**63 - 1), "broker.rack": "a\rb"}
@@ -156,7 +161,7 @@ class Release(unittest.TestCase):
     namespaces = (f"test-{number}" for number in range(100))
 
     def setUp(self):
-        self.namespace, self.values = next(self.namespaces), {}
+        self.namespace, self.values = next(self.namespaces), {"dnsCacheSeconds": 0}
         self.domain = f"ottla-headless.{self.namespace}.svc.cluster.local"
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         run("kubectl", "create", "namespace", self.namespace)
@@ -275,7 +280,8 @@ class Operation(Release):
         self.assert_complete()
 
     def test_a_rolling_update_and_evictions_wait_for_a_pod_that_is_not_in_sync(self):
-        self.deploy("--wait")
+        # Docker does not respond to a query for a stopped container, so that lookup takes the resolver's 5 s.
+        self.deploy("--wait", dnsCacheSeconds=12)
         self.write()
         self.wait(lambda: self.evict("ottla-0"))
         KUBELET.starts.clear()
@@ -288,7 +294,7 @@ class Operation(Release):
         # The next pod to start serves, but cannot fetch from its leaders.
         KUBELET.starts.clear()
         with self.blocked(KUBELET.next_address(), 9095):
-            self.deploy(config={"num.partitions": 3})
+            self.deploy(config={"num.partitions": 3}, dnsCacheSeconds=0)
             self.wait_logged("ottla-2", "is ready, serving", 3)
             self.wait(lambda: not self.evict("ottla-0"))
             for _ in range(20):

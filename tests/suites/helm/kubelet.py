@@ -45,6 +45,14 @@ def probe(address, container, name):
     return False
 
 
+def passes_readiness_probe(container, spec):
+    """Stricter than a kubelet: one failure counts, whatever the probe's failureThreshold."""
+    if "readinessProbe" not in spec:
+        return True
+    is_due = time.monotonic() >= container.started + spec["readinessProbe"].get("initialDelaySeconds", 0)
+    return is_due and probe(container.address, spec, "readinessProbe")
+
+
 def field(pod, path):
     if label := re.fullmatch(r"metadata\.labels\['(.*)'\]", path):
         return pod["metadata"]["labels"].get(label[1], "")
@@ -135,10 +143,7 @@ class Kubelet:
             self.start(pod, pods)
         else:
             self.volumes(pod)  # Changes of Secrets and ConfigMaps reach running pods.
-            spec = pod["spec"]["containers"][0]
-            is_ready = code is None and (
-                "readinessProbe" not in spec or probe(container.address, spec, "readinessProbe")
-            )
+            is_ready = code is None and passes_readiness_probe(container, pod["spec"]["containers"][0])
             self.report(pod, path, container, "Running", is_ready)
 
     def report(self, pod, path, container, phase, is_ready):

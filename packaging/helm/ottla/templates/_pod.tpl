@@ -123,6 +123,8 @@ spec:
       # Ready only when all its replicas are in sync. Rolling updates and evictions wait for that.
       readinessProbe:
         httpGet: {path: /health/ready, port: admin}
+        # A pod catches up before the others can resolve its new address. They need that once the next pod stops.
+        initialDelaySeconds: {{ hasKey .Values "dnsCacheSeconds" | ternary .Values.dnsCacheSeconds 30 | int }}
         periodSeconds: 2
         timeoutSeconds: 5
         failureThreshold: 2
