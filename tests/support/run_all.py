@@ -7,6 +7,7 @@ steps that it can affect to repeat them: the table shows which source each resul
 """
 
 import argparse
+import fcntl
 import hashlib
 import json
 import os
@@ -53,21 +54,24 @@ def source_of(root: pathlib.Path) -> str:
 
 
 class Results:
-    """The last result of each step. The file is replaced as a whole, so an interruption does not damage it."""
+    """The last result of each step, which several calls may share. An interruption does not damage the file."""
 
     def __init__(self, file: pathlib.Path) -> None:
         self.file = file
-        rows = json.loads(file.read_text()) if file.exists() else {}
-        self.rows = {name: Result(*row) for name, row in rows.items()}
+
+    def read(self) -> dict[str, Result]:
+        rows = json.loads(self.file.read_text()) if self.file.exists() else {}
+        return {name: Result(*row) for name, row in rows.items()}
 
     def __getitem__(self, name: str) -> Result:
-        return self.rows.get(name, Result())
+        return self.read().get(name, Result())
 
     def __setitem__(self, name: str, result: Result) -> None:
-        self.rows[name] = result
-        new = self.file.with_suffix(".new")
-        new.write_text(json.dumps(self.rows))
-        new.replace(self.file)
+        with self.file.with_suffix(".lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            new = self.file.with_suffix(".new")
+            new.write_text(json.dumps(self.read() | {name: result}))
+            new.replace(self.file)
 
 
 def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path) -> Result:

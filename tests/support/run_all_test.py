@@ -56,6 +56,11 @@ class RunAll(unittest.TestCase):
         self.suite("b")
         self.assertEqual(self.run_all()[:2], (0, ["b", "c"]))
 
+    def test_calls_that_overlap_keep_each_others_results(self):
+        self.suite("a", f"{sys.executable} {self.runner} b")
+        self.suite("b")
+        self.assertEqual(self.run_all("a"), (0, ["a", "b"], "2 passed, 0 failed, 4 not run"))
+
     def test_a_suite_does_not_run_on_a_build_that_failed(self):
         self.script("dev", 'test "$1" != build')
         self.suite("a")
