@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Order by key with 1 and 16 share consumers of librdkafka on one partition, and how late a delayed record arrives.
 
-usage: ./dev bench queues
-
 The records have 10,000 keys, and each takes 5 ms of sleep. Consumers have their default settings.
 """
 
+import argparse
 import multiprocessing
 import pathlib
 import random
@@ -37,6 +36,7 @@ def consume(address: str, topic: str, group: str, until: float, work: float) -> 
 
 
 def main() -> None:
+    argparse.ArgumentParser(prog="dev bench queues", description=__doc__).parse_args()
     with multiprocessing.Pool(16) as pool, Broker() as broker:
 
         def start(topic: str, count: int, work: float) -> "tuple[float, AsyncResult[list[Processed]]]":
