@@ -269,8 +269,9 @@ def share(bench, system):
 
 
 def latency(bench, system):
-    """Open loop: 5,000 requests a second of one record each, 8 partitions, from due to read by a consumer."""
-    return rounds_on_one_topic(bench, system, "latency", latency_metrics, "--rate", 5000, "--record-bytes", 100)
+    """Open loop: 2,000 requests a second of one record each, 8 partitions, from due to read by a consumer. At 5,000,
+    Kafka can saturate two slow cores, and the latency is then that of a growing queue."""
+    return rounds_on_one_topic(bench, system, "latency", latency_metrics, "--rate", 2000, "--record-bytes", 100)
 
 
 def overload(bench, system):

@@ -36,7 +36,7 @@ METRICS = {
     ("share", "records_s"): ("share group, 16 consumers", "records/s", HIGHER, BEST),
     ("share", "cpu_ns"): ("  broker CPU", "ns/record", LOWER, BEST),
     ("share", "p99_ms"): ("  accept and fetch p99", "ms", LOWER, MEDIAN),
-    ("latency", "p50_ms"): ("end to end at 5,000/s p50", "ms", LOWER, MEDIAN),
+    ("latency", "p50_ms"): ("end to end at 2,000/s p50", "ms", LOWER, MEDIAN),
     ("latency", "p99_ms"): ("  p99", "ms", LOWER, MEDIAN),
     ("latency", "p999_ms"): ("  p99.9", "ms", LOWER, MEDIAN),
     ("latency", "cpu_us"): ("  broker CPU", "us/record", LOWER, BEST),
