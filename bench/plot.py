@@ -18,13 +18,15 @@ PLOTTED = {
     "Start to first acknowledged record": (("start", "written_ms"), False),
     "Idle memory (RSS)": (("start", "rss_mib"), False),
     "Restart after kill -9, to first write": (("kill", "written_ms"), False),
-    "End-to-end latency p99": (("latency", "p99_ms"), False),
+    "End-to-end latency p50": (("latency", "p50_ms"), False),
     "Produce throughput, 100-byte records": (("small", "records_s"), True),
     "Produce throughput, 4 KB batches": (("durable", "records_s"), True),
     "Produce CPU, 64 KB batches": (("bytes", "in_cpu"), False),
+    "End-to-end latency p99": (("latency", "p99_ms"), False),
     "Produce throughput, 64 KB batches": (("bytes", "in_mb_s"), True),
-    "Fetch throughput": (("bytes", "out_mb_s"), True),
-    "Produce latency p99, 64 KB batches": (("bytes", "in_p99_ms"), False),
+    "Throughput under overload": (("overload", "mb_s"), True),
+    "Fetch throughput, records read before": (("bytes", "again_mb_s"), True),
+    "Produce latency p99 under overload": (("overload", "p99_ms"), False),
 }
 
 WIDTH, TOP, ROW_HEIGHT = 860, 76, 28

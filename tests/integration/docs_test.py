@@ -94,7 +94,7 @@ class Reference(unittest.TestCase):
 
     def test_the_readme_figures_are_those_of_the_benchmarks_page(self):
         results = [row[:4] for row in table_rows(read("docs/BENCHMARKS.md"))]
-        headline = [row for row in table_rows(read("README.md")) if len(row) == 4]
+        headline = [row[:4] for row in table_rows(read("README.md")) if len(row) == 5]
         self.assertGreater(len(headline), 1)
         for row in headline:
             self.assertIn(row, results)
