@@ -400,7 +400,7 @@ class Login(BrowserTest):
             self.see(result)
         self.go("topics", "team.b", "settings")
         page.get_by_role("button", name="Edit retention.ms").click()
-        page.get_by_label("Value").fill("3600000")
+        page.get_by_label("Value", exact=True).fill("3600000")
         self.screenshot("edit-setting")
         page.get_by_role("button", name="Save").click()
         self.see("3600000 1 h 0 min")
