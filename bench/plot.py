@@ -21,7 +21,7 @@ PLOTTED = {
     "End-to-end latency p50": (("latency", "p50_ms"), False),
     "Produce throughput, 100-byte records": (("small", "records_s"), True),
     "Produce throughput, 4 KB batches": (("durable", "records_s"), True),
-    "Produce CPU, 64 KB batches": (("bytes", "in_cpu"), False),
+    "Produce CPU with the kernel, 64 KB batches": (("bytes", "in_machine_cpu"), False),
     "End-to-end latency p99": (("latency", "p99_ms"), False),
     "Produce throughput, 64 KB batches": (("bytes", "in_mb_s"), True),
     "Throughput under overload": (("overload", "mb_s"), True),
