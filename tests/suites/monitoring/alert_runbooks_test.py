@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provokes each alert on real nodes, applies the remedy of docs/ALERTS.md, and sees the alert end."""
 import contextlib
+import glob
 import os
 import pathlib
 import signal
@@ -11,6 +12,7 @@ import tempfile
 import time
 import unittest
 
+import tiered
 from disk_full_test import small_disk
 from harness import Broker, cli, free_port, run
 from local_cluster import LocalCluster, ask, is_ready, states, wait_until
@@ -27,6 +29,30 @@ class Node(Broker):
     def __init__(self, *overrides, directory=None):
         self.admin = free_port()
         super().__init__(f"admin.listener=127.0.0.1:{self.admin}", "ottla.shards=1", *overrides, directory=directory)
+
+
+class NodeWithClock(Node):
+    """libfaketime shows it clocks that the test can move ahead."""
+
+    def __init__(self, *overrides):
+        super().__init__(*overrides)
+        self.clock = pathlib.Path(self.directory, "clock")
+        self.set_clock(0)
+
+    def command(self):
+        return ["env", f"LD_PRELOAD={glob.glob('/usr/lib/*/faketime/libfaketimeMT.so.1')[0]}", "FAKETIME_NO_CACHE=1",
+                f"FAKETIME_TIMESTAMP_FILE={self.clock}", *super().command()]
+
+    def set_clock(self, seconds_ahead):
+        new = self.clock.with_suffix(".new")
+        new.write_text(f"{seconds_ahead:+d}\n", encoding="utf-8")
+        new.replace(self.clock)
+
+    def kill(self):
+        leftovers = f"*faketime_*_{self.process.pid}"
+        super().kill()
+        for path in pathlib.Path("/dev/shm").glob(leftovers):
+            path.unlink()
 
 
 def write(node, topic, value=b"x", partition=0):
@@ -221,6 +247,57 @@ class Runbooks(unittest.TestCase):
         wait_until(lambda: total(node, "ottla_log_cleaner_removed_bytes_total") > 0)
         recording.record(2)
         recording.expect_quiet("OttlaCompactionFails")
+
+    def test_the_remote_store_disappears(self):
+        store = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "store")
+        store.mkdir()
+        node = self.enterContext(NodeWithClock(*tiered.FAST, f"ottla.remote.storage={store}"))
+        tiered.create(node, "t")
+        tiered.produce(node, "t", ["x" * 1000] * 3000)
+        tiered.wait_until_remote(node, "t")
+        recording = self.watch(node)
+        alerts = ["OttlaRemoteStoreFails", "OttlaUploadsStalled"]
+        recording.expect_quiet(*alerts)
+        unmounted = store.rename(store.with_name("unmounted"))
+        tiered.produce(node, "t", ["x" * 1000] * 3000)
+        wait_until(lambda: total(node, "ottla_remote_pending_upload_segments") > 0)
+
+        def wait_for_an_error():
+            series = 'ottla_remote_errors_total{operation="access"}'
+            errors = total(node, series)
+            wait_until(lambda: total(node, series) > errors)
+
+        recording.repeat(wait_for_an_error, 12)
+        recording.expect("OttlaRemoteStoreFails")
+        recording.expect_quiet("OttlaUploadsStalled")
+        wait_until(lambda: any("tiered storage:" in line for line in node.lines))
+        node.set_clock(600)
+        wait_until(lambda: total(node, "ottla_remote_stalled_partitions") == 1)
+        recording.record(21)
+        recording.expect("OttlaUploadsStalled")
+        unmounted.rename(store)
+        wait_until(lambda: total(node, "ottla_remote_pending_upload_segments") == 0
+                   and total(node, "ottla_remote_stalled_partitions") == 0)
+        recording.record(4)
+        recording.expect_quiet(*alerts)
+
+    def test_no_broker_is_left_for_a_lost_replica(self):
+        cluster = self.enterContext(LocalCluster(1))
+        controller, lost = cluster.nodes[0], cluster.join()
+        create_on(controller, "t", [1, 2], 1)
+        cli(controller, "config", "alter", "brokers", "--set", "ottla.balancer.interval.ms=100",
+            "--set", "ottla.balancer.repair.delay.ms=1000")
+        recording = self.watch(controller)
+        recording.expect_quiet("OttlaBalancerBlocked")
+        lost.kill()
+        wait_until(lambda: total(controller, "ottla_balancer_blocked") > 0)
+        recording.record(31)
+        recording.expect("OttlaBalancerBlocked")
+        cluster.join()
+        wait_until(lambda: total(controller, "ottla_balancer_blocked") == 0
+                   and total(controller, "ottla_cluster_under_replicated") == 0)
+        recording.record()
+        recording.expect_quiet("OttlaBalancerBlocked")
 
     def test_records_are_too_large(self):
         node = self.node()
