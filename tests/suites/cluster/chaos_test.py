@@ -43,7 +43,7 @@ class Faults(unittest.TestCase):
 
     def test_a_stepped_clock_stamps_the_records(self):
         before = wait_for(self.append_time, "a record is taken")
-        self.node.set_clock(3000)
+        self.node.clock.set(3000)
         wait_for(lambda: (self.append_time() or 0) > before + 3000, "the node's clock is ahead")
 
     def test_a_full_disk_refuses_records(self):

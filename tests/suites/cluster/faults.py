@@ -7,7 +7,6 @@ steps is the one that libfaketime shows to one process.
 import collections
 import contextlib
 import fcntl
-import glob
 import os
 import pathlib
 import select
@@ -16,6 +15,7 @@ import struct
 import threading
 import time
 
+from fake_clock import FakeClock
 from harness import run
 from nodes import Node, ip
 
@@ -32,8 +32,7 @@ class FaultyNode(Node):
         self.disk.mkdir()
         run("mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "none", str(self.disk))
         self.data = str(self.disk / "data")
-        self.clock = pathlib.Path(self.directory, "clock")
-        self.set_clock(0)
+        self.clock = FakeClock(self.directory)
         self.tunnel = os.open("/dev/net/tun", os.O_RDWR)
         fcntl.ioctl(self.tunnel, TUNSETIFF, struct.pack("16sH22x", b"slow", IFF_TUN | IFF_NO_PI))
         ip("link", "set", "slow", "netns", self.space, "up")
@@ -45,14 +44,7 @@ class FaultyNode(Node):
         super().__exit__(None)
 
     def command(self):
-        return ["env", f"LD_PRELOAD={glob.glob('/usr/lib/*/faketime/libfaketimeMT.so.1')[0]}",
-                f"FAKETIME_TIMESTAMP_FILE={self.clock}", "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1",
-                *super().command()]
-
-    def set_clock(self, seconds_ahead):
-        new = self.clock.with_suffix(".new")
-        new.write_text(f"{seconds_ahead:+d}\n", encoding="utf-8")
-        new.replace(self.clock)
+        return self.clock.wrap(super().command())
 
 
 @contextlib.contextmanager
@@ -157,9 +149,9 @@ def full_disk(node, left):
 def step_clock(node, _others, chance):
     """By less than the hour beyond which a broker refuses the timestamps of its producers."""
     seconds = chance.choice((-1, 1)) * chance.choice((5, 100, 3000))
-    node.set_clock(seconds)
+    node.clock.set(seconds)
     yield seconds
-    node.set_clock(0)
+    node.clock.set(0)
 
 
 ALL = (kill, kill_all, pause, isolate, cut_one_link, cut_outgoing, cut_incoming, delay, fill_disk, step_clock)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provokes each alert on real nodes, applies the remedy of docs/ALERTS.md, and sees the alert end."""
 import contextlib
-import glob
 import os
 import pathlib
 import signal
@@ -14,6 +13,7 @@ import unittest
 
 import tiered
 from disk_full_test import small_disk
+from fake_clock import FakeClock, remove_shared_memory
 from harness import Broker, cli, free_port, run
 from local_cluster import LocalCluster, ask, is_ready, states, wait_until
 from messages import Connection
@@ -32,27 +32,17 @@ class Node(Broker):
 
 
 class NodeWithClock(Node):
-    """libfaketime shows it clocks that the test can move ahead."""
-
     def __init__(self, *overrides):
         super().__init__(*overrides)
-        self.clock = pathlib.Path(self.directory, "clock")
-        self.set_clock(0)
+        self.clock = FakeClock(self.directory, monotonic=True)
 
     def command(self):
-        return ["env", f"LD_PRELOAD={glob.glob('/usr/lib/*/faketime/libfaketimeMT.so.1')[0]}", "FAKETIME_NO_CACHE=1",
-                f"FAKETIME_TIMESTAMP_FILE={self.clock}", *super().command()]
-
-    def set_clock(self, seconds_ahead):
-        new = self.clock.with_suffix(".new")
-        new.write_text(f"{seconds_ahead:+d}\n", encoding="utf-8")
-        new.replace(self.clock)
+        return self.clock.wrap(super().command())
 
     def kill(self):
-        leftovers = f"*faketime_*_{self.process.pid}"
+        pid = self.process.pid
         super().kill()
-        for path in pathlib.Path("/dev/shm").glob(leftovers):
-            path.unlink()
+        remove_shared_memory(pid)
 
 
 def write(node, topic, value=b"x", partition=0):
@@ -271,7 +261,7 @@ class Runbooks(unittest.TestCase):
         recording.expect("OttlaRemoteStoreFails")
         recording.expect_quiet("OttlaUploadsStalled")
         wait_until(lambda: any("tiered storage:" in line for line in node.lines))
-        node.set_clock(600)
+        node.clock.set(600)
         wait_until(lambda: total(node, "ottla_remote_stalled_partitions") == 1)
         recording.record(21)
         recording.expect("OttlaUploadsStalled")

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A clock that a test steps, and that libfaketime shows to one process."""
+
+import glob
+import pathlib
+
+
+class FakeClock:
+    def __init__(self, directory, *, monotonic=False):
+        """With `monotonic`, a step also moves the monotonic clock, so the process's timers expire."""
+        self.file = pathlib.Path(directory, "clock")
+        self.options = (
+            ["FAKETIME_NO_CACHE=1"] if monotonic else ["FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+        )
+        self.set(0)
+
+    def wrap(self, command):
+        library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+        return ["env", f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={self.file}", *self.options, *command]
+
+    def set(self, seconds_ahead):
+        new = self.file.with_suffix(".new")
+        new.write_text(f"{seconds_ahead:+d}\n", encoding="utf-8")
+        new.replace(self.file)
+
+
+def remove_shared_memory(pid):
+    """libfaketime removes it only when the process exits by itself."""
+    for path in pathlib.Path("/dev/shm").glob(f"*faketime_*_{pid}"):
+        path.unlink()
