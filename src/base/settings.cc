@@ -256,6 +256,9 @@ std::string_view nearest_broker_setting(std::string_view name) {
     std::string_view best;
     size_t best_distance = std::max<size_t>(2, name.size() / 3) + 1;
     for (const Setting& row : broker_settings()) {
+        // The distance is at least the difference in length, which costs nothing to find.
+        const size_t longer = std::max(name.size(), row.name.size());
+        if (longer - std::min(name.size(), row.name.size()) >= best_distance) continue;
         const size_t d = distance(name, row.name);
         if (d < best_distance) {
             best_distance = d;

@@ -106,6 +106,11 @@ TEST(Settings, AnUnknownNameIsNotFoundAndTheNearestOneIsNamed) {
     EXPECT_EQ(unknown.error().code, ErrorCode::not_found);
     EXPECT_EQ(nearest_broker_setting("log.segment.byte"), "log.segment.bytes");
     EXPECT_EQ(nearest_broker_setting("zzzz"), "");
+    // As much shorter or longer than the setting as a suggestion may be, and one more.
+    EXPECT_EQ(nearest_broker_setting("num.partiti"), "num.partitions");
+    EXPECT_EQ(nearest_broker_setting("num.partit"), "");
+    EXPECT_EQ(nearest_broker_setting("num.partitionszzzzzzz"), "num.partitions");
+    EXPECT_EQ(nearest_broker_setting("num.partitionszzzzzzzz"), "");
 }
 
 TEST(Settings, TheCommandLineWinsOverTheEnvironmentAndThatOverTheFile) {
