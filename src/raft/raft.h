@@ -168,6 +168,8 @@ public:
     Result<Offset> update_voter(Instant now, WallTime wall, const Voter& voter);
     /// From static voters to dynamic ones: the log names them from here on.
     Result<Offset> raise_kraft_version(Instant now, WallTime wall, int16_t level);
+    /// The voters that raise_kraft_version would write on the leader, or why it would be refused.
+    [[nodiscard]] Result<VoterSet> voters_at_kraft_version(int16_t level) const;
 
     /// What others ask. The answer must not leave before the quorum state of promises() is durable.
     VoteAnswer vote(Instant now, const VoteRequest& request);

@@ -142,12 +142,7 @@ Result<Offset> Raft::update_voter(Instant now, WallTime wall, const Voter& voter
     return moved == voters() ? log_end_ : write_voters(wall, std::move(moved));
 }
 
-Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t level) {
-    pass(now);
-    if (!is_leader())
-        return fail(ErrorCode::not_leader_or_follower,
-                    "this node is not the leader of the metadata quorum");
-    if (level == quorum_.kraft_version()) return log_end_;
+Result<VoterSet> Raft::voters_at_kraft_version(int16_t level) const {
     if (level < quorum_.kraft_version() || level > kMaxKraftVersion) {
         return fail(ErrorCode::invalid_update_version,
                     fmt::format("kraft.version cannot be changed from {} to {}",
@@ -159,11 +154,22 @@ Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t lev
         const Voter* const known = introduced_.find(voter.key.id);
         if (!is_self && (known == nullptr || known->max_kraft_version < level)) {
             return fail(ErrorCode::invalid_update_version,
-                        fmt::format("voter {} has not reported support for kraft.version {}",
+                        fmt::format("voter {} has not reported support for kraft.version {}: "
+                                    "start it, or upgrade it",
                                     voter.key.id.value(), level));
         }
         named.replace(is_self ? own_entry() : *known);
     }
+    return named;
+}
+
+Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t level) {
+    pass(now);
+    if (!is_leader())
+        return fail(ErrorCode::not_leader_or_follower,
+                    "this node is not the leader of the metadata quorum");
+    if (level == quorum_.kraft_version()) return log_end_;
+    TRY(const VoterSet named, voters_at_kraft_version(level));
     const Buffer version = encode_kraft_version(level);
     const Buffer names = encode_voters(named);
     const ControlRecord records[] = {{ControlType::kraft_version, version.span()},

@@ -128,6 +128,22 @@ class ChangeAnAddress(Runbook):
 
 
 class AddAController(Runbook):
+    def test_a_dry_run_is_refused_like_the_upgrade_while_a_voter_is_missing(self):
+        upgrade = ("feature", "upgrade", "kraft.version=1")
+        with LocalCluster() as cluster:
+            first, second, missing = cluster.nodes
+            for node in cluster.nodes:
+                node.kill()
+            start_together([first, second])
+            wait_until(lambda: b"voter 3 has not reported" in cli(first, *upgrade, check=False).stderr)
+            refused = cli(first, *upgrade, "--dry-run", check=False)
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn(b"voter 3 has not reported", refused.stderr)
+            missing.start()
+            before = ask(first, "feature", "list")
+            wait_until(lambda: cli(first, *upgrade, "--dry-run", check=False).returncode == 0)
+            self.assertEqual(ask(first, "feature", "list"), before)
+
     def test_to_a_static_quorum(self):
         with LocalCluster() as cluster:
             self.fill(cluster)
