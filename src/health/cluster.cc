@@ -257,8 +257,8 @@ std::vector<int32_t> lagging_voters(const Quorum& quorum) {
 
 std::string how_to_remove_voter(int32_t voter) {
     return fmt::format(
-        "run `ottla quorum remove-voter {}` once it has stopped; a static quorum first needs "
-        "`ottla feature upgrade kraft.version=1`, while all voters run",
+        "if the quorum is static, run `ottla feature upgrade kraft.version=1` while all voters "
+        "run; then, with the node stopped, run `ottla quorum remove-voter {}`",
         voter);
 }
 

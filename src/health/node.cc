@@ -112,11 +112,11 @@ std::vector<Condition> NodeState::conditions() const {
     warn_if(corrupt_files, "corrupt files found since its start",
             "follow its log lines that start with `repair:`, and check the disk");
     if (!extension_setting.empty()) {
-        found.push_back(make_condition(
-            "process", Verdict::good,
-            fmt::format("controller {} does not know {}, and may drop it",
-                        foreign_controller.value(), extension_setting),
-            "upgrade that controller, or unset all ottla.* settings of topics and groups"));
+        found.push_back(
+            make_condition("process", Verdict::good,
+                           fmt::format("controller {} does not know {}, and may drop it",
+                                       foreign_controller.value(), extension_setting),
+                           "upgrade that controller, or unset that setting"));
     }
     warn_if(uncleanable_partitions, "partitions whose compaction fails",
             "see its log lines that start with `log cleaner:`");

@@ -157,6 +157,7 @@ class Queues(unittest.TestCase):
         )
         self.assertEqual(ask(self.broker, "group", "redrive", groups[1].name, "--execute")[0]["records"], 3)
         self.assertEqual(ask(self.broker, "group", "redrive", groups[1].name, "--execute"), [])
+        self.assertIn(b"has no new dead letters", cli(self.broker, "group", "redrive", groups[1].name).stderr)
         again = self.read(self.topic.name)[2:]
         self.assertEqual(
             [(one["key"], len(one.get("headers", []))) for one in again], [("gone", 0), ("a", 1), ("b", 0)]

@@ -193,9 +193,9 @@ private:
             if (std::ranges::count(brokers, voter.replica_id) == 0 ||
                 (!voter.replica_directory_id.is_zero() && voters-- > 3))
                 continue;
-            notice(fmt::format(
-                "node {} will remain a voter of the metadata quorum. Before you stop it: {}",
-                voter.replica_id, health::how_to_remove_voter(voter.replica_id)));
+            notice(
+                fmt::format("node {} will remain a voter of the metadata quorum. To remove it: {}",
+                            voter.replica_id, health::how_to_remove_voter(voter.replica_id)));
         }
     }
 

@@ -103,7 +103,10 @@ public:
         }
         if (done || !rows.rows.empty()) print(render(rows, session.format));
         CO_TRY_STATUS(done);
-        if (!executes) notice("dry run, nothing was changed: add --execute to send these records");
+        if (counts_.empty())
+            notice(fmt::format("topic {} has no new dead letters of group {}", topic, group));
+        else if (!executes)
+            notice("dry run, nothing was changed: add --execute to send these records");
         if (missing == 0) co_return Status();
         co_return fail(
             ErrorCode::offset_out_of_range,

@@ -177,6 +177,11 @@ private:
             if (verdict.is_compatible) print("compatible\n");
         }
         if (!verdict.is_compatible) co_return not_accepted();
+        // Every schema is compatible with a mistyped subject.
+        const auto latest = co_await registry_->get(given_.subject, "latest");
+        if (!latest && latest.error().code == ErrorCode::not_found)
+            notice(fmt::format("subject {} does not exist, so this would be its first version",
+                               given_.subject));
         co_return Status();
     }
 

@@ -14,10 +14,10 @@ Status RestoreContext::tolerate(std::string_view subject, const Error& error) {
     const std::string text = fmt::format("{}: {}", subject, error.detail);
     if (!remote::is_damage(error)) return fail(error.code, text);
     if (!accepts_loss_)
-        return fail(
-            ErrorCode::policy_violation,
-            text +
-                "; --accept-loss gives up what is damaged, and all segments before a missing one");
+        return fail(ErrorCode::policy_violation,
+                    text +
+                        "; correct that, or add --accept-loss (with --dry-run, it shows what "
+                        "would be lost)");
     log_.write(LogLevel::warning, text);
     return {};
 }

@@ -200,7 +200,7 @@ private:
         why = name_of(partition);
         if (obstacle == Obstacle::brokers) {
             why += fmt::format(
-                " needs {} brokers, and no other one is live and takes replicas: add a broker, or "
+                " needs {} brokers, and too few are live and take replicas: add a broker, or "
                 "lower the replication factor",
                 sources_[partition].state->replicas.size());
         } else if (obstacle == Obstacle::racks) {
