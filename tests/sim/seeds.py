@@ -158,9 +158,12 @@ def first_seed_of(commit):
 
 
 def this_commit():
-    done = subprocess.run(["git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD"],
-                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=False)
-    return done.stdout.strip() if done.returncode == 0 else f"{int(time.time()):x}"
+    """Without git or its history, the time stands in for the hash."""
+    try:
+        return subprocess.check_output(["git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD"],
+                                       stderr=subprocess.DEVNULL, text=True).strip()
+    except (OSError, subprocess.CalledProcessError):
+        return f"{int(time.time()):x}"
 
 
 def parse(arguments):

@@ -4,12 +4,14 @@
 
 import contextlib
 import io
+import os
 import pathlib
 import re
 import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 sys.dont_write_bytecode = True
 import seeds  # noqa: E402
@@ -72,6 +74,10 @@ class Seeds(unittest.TestCase):
         self.assertRegex(said, r"seeds from [0-9]+, of commit [0-9a-f]+;")
         for scenario in seeds.SHARES:
             self.assertRegex(said, scenario + r": [1-9][0-9]* seeds held, 0 failed")
+
+    def test_it_needs_no_git(self):
+        with mock.patch.dict(os.environ, PATH=""):
+            self.assertRegex(seeds.this_commit(), "^[0-9a-f]{8,9}$")
 
     def test_ci_runs_every_scenario(self):
         names = set(re.findall(r'\.name = "([a-z-]+)"', (seeds.ROOT / "tests/sim/scenarios.cc").read_text()))

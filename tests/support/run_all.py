@@ -12,6 +12,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import time
@@ -44,7 +45,9 @@ def steps_of(root: pathlib.Path) -> dict[str, Commands]:
 
 
 def source_of(root: pathlib.Path) -> str:
-    """The commit, and a hash of the uncommitted changes if there are any."""
+    """The commit, and a hash of the uncommitted changes if there are any. Empty without git."""
+    if not shutil.which("git"):
+        return ""
 
     def git(*words: str) -> bytes:
         return subprocess.run(["git", "-C", root, *words], capture_output=True, check=False).stdout

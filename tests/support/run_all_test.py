@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`./dev test all` in a project whose steps are one-line scripts."""
 
+import os
 import pathlib
 import shutil
 import signal
@@ -8,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 
 class RunAll(unittest.TestCase):
@@ -47,6 +49,10 @@ class RunAll(unittest.TestCase):
         self.assertEqual(self.run_all(), (0, ["a", "b/c"], "7 passed, 0 failed, 0 not run"))
         self.assertEqual(self.run_all("a")[:2], (0, ["a"]))
         self.assertEqual(len(self.run_all("--fresh")[1]), 3)
+
+    def test_it_needs_no_git(self):
+        with mock.patch.dict(os.environ, PATH=str(self.root)):
+            self.assertEqual(self.run_all(), (0, [], "4 passed, 0 failed, 0 not run"))
 
     def test_it_resumes_with_the_step_that_was_interrupted(self):
         self.suite("a")
