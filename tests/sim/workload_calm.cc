@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "protocol/metadata.h"
 #include "tests/sim/workload_client.h"
@@ -26,11 +27,35 @@ private:
             request.topics.reset();
             const auto answer = co_await ask(std::move(request), soon());
             if (!answer) expect_retriable(answer.error(), "metadata of all topics");
-            if (answer && is_calm(*answer)) break;
+            if (answer && is_calm(*answer)) {
+                const bool is_confirmed = co_await all_brokers_confirm(*answer);
+                if (is_confirmed) break;
+            }
             client_.forget({});  // Another broker next time.
             co_await back_off();
         }
         --world_.clients_running;
+    }
+
+    /// A broker that was cut off still has its old metadata, in which it is live and in sync.
+    Task<bool> all_brokers_confirm(protocol::MetadataResponse first) {
+        for (const auto& broker : first.brokers) {
+            const Instant until = deadline();
+            Endpoint address{broker.host, static_cast<uint16_t>(broker.port)};
+            const auto connection = co_await client_.at(std::move(address), until);
+            if (!connection) co_return false;
+            protocol::MetadataRequest request;
+            request.topics.reset();
+            const auto own = co_await (*connection)->call(std::move(request), until);
+            if (!own || !is_calm(*own) || topic_ids(*own) != topic_ids(first)) co_return false;
+        }
+        co_return true;
+    }
+
+    static std::set<Uuid> topic_ids(const protocol::MetadataResponse& metadata) {
+        std::set<Uuid> ids;
+        for (const auto& topic : metadata.topics) ids.insert(topic.topic_id);
+        return ids;
     }
 
     [[nodiscard]] bool is_calm(const protocol::MetadataResponse& metadata) const {
