@@ -9,7 +9,7 @@ foreach(name ${hardening} extreme_requests extreme_settings large_decisions unre
         command_input client_properties queues decommission
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path tailing service metrics console
-        agreement restore registry rest
+        agreement restore remote_part registry rest
         resources refused_calls stay_up
         health runbooks listeners placement free_ports)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
