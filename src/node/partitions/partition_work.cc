@@ -7,7 +7,6 @@
 #include "config/node_facts.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/fan_out.h"
-#include "storage/load/neutral_config.h"
 
 namespace ottla::node {
 namespace {
@@ -62,8 +61,8 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
     const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
     if (work.found) {
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
-        const storage::LogConfig untouched = storage::neutral_config(*work.found);
-        auto opening = shard.store().open_log(*work.found, config == nullptr ? untouched : *config);
+        auto opening = shard.store().open_log(
+            *work.found, config == nullptr ? std::nullopt : std::optional(*config));
         co_return co_await std::move(opening);
     }
     if (config == nullptr) co_return nullptr;

@@ -8,7 +8,6 @@
 #include "storage/directory/interrupted_moves.h"
 #include "storage/directory/log_directory.h"
 #include "storage/directory/log_store.h"
-#include "storage/load/neutral_config.h"
 
 namespace ottla::storage {
 
@@ -43,7 +42,7 @@ Task<Status> serve_and_close(Ports ports, Opened& opened, StorageSettings settin
     CO_TRY_STATUS(co_await store.open(std::move(served)));
     Status done;
     for (const FoundLog& found : directory.logs()) {
-        const auto log = co_await store.open_log(found, neutral_config(found));
+        const auto log = co_await store.open_log(found, std::nullopt);
         if (!log) done = std::unexpected(log.error());
         if (!log) break;
     }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <list>
 #include <map>
 
@@ -55,11 +56,17 @@ struct StoreParts {
         }
         return at->second.get();
     }
-    Task<Result<std::unique_ptr<Log>>> load(ShardDirectory& host, FoundLog found, LogConfig config);
+    Task<Result<std::unique_ptr<Log>>> load(ShardDirectory& host,
+                                            FoundLog found,
+                                            std::optional<LogConfig> config);
     Task<Status> remove_folder(std::string path);
 };
 
 namespace {
+
+/// For a log that is opened without its topic's config.
+constexpr LogConfig kKeepEverything{
+    .producer_id_expiration_ms = std::numeric_limits<int64_t>::max(), .deletes = false};
 
 LogCheckpoint checkpoint_of(const LogInstance& log) {
     LogCheckpoint checkpoint;
@@ -67,6 +74,7 @@ LogCheckpoint checkpoint_of(const LogInstance& log) {
     checkpoint.recovery_point = log.state().ends().synced();
     // Kafka notes only what the first segment's name does not say, and every tiered log.
     const bool noted = log.state().config().tiering.is_enabled ||
+                       log.state().ends().has_remote_part() ||
                        log.state().ends().start() > log.state().segments().front()->base();
     checkpoint.log_start = noted ? log.state().ends().log_start() : kNoOffset;
     checkpoint.high_watermark = log.state().ends().high_watermark();
@@ -115,12 +123,12 @@ Task<> carry_out(StoreParts& store, LogMove& move) {
 
 Task<Result<std::unique_ptr<Log>>> StoreParts::load(ShardDirectory& host,
                                                     FoundLog found,
-                                                    LogConfig config) {
+                                                    std::optional<LogConfig> config) {
     if (!loads.try_take(1)) CO_TRY_STATUS(co_await loads.take(1));
     auto log = std::make_unique<Log>(std::make_unique<LogInstance>(
-        identity_of(found.name, found.topic_id, host, log_directory_name(found.name)), config,
-        host));
-    const Status loaded = co_await load_log(log->instance(), std::move(found));
+        identity_of(found.name, found.topic_id, host, log_directory_name(found.name)),
+        config.value_or(kKeepEverything), host));
+    const Status loaded = co_await load_log(log->instance(), std::move(found), config.has_value());
     loads.give_back(1);
     CO_TRY_STATUS(loaded);
     co_return log;
@@ -184,7 +192,7 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     co_return Status();
 }
 
-Task<Result<Log*>> LogStore::open_log(FoundLog found, LogConfig config) {
+Task<Result<Log*>> LogStore::open_log(FoundLog found, std::optional<LogConfig> config) {
     CO_TRY(ShardDirectory* const home, parts_->directory(found.log_dir));
     if (home->context().error()) co_return std::unexpected(*home->context().error());
     if (parts_->logs.contains(found.name)) {

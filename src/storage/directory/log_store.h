@@ -107,8 +107,8 @@ public:
     /// They are not: this shard's journal begins in that directory, and the flushers start.
     Task<Status> begin_writing(std::string log_dir);
     /// A log that was there: loads ends, epochs and producer state; scans what an unclean stop left
-    /// in doubt.
-    Task<Result<Log*>> open_log(FoundLog found, LogConfig config);
+    /// in doubt. Without its topic's config, the log loses no local or remote record until it is configured.
+    Task<Result<Log*>> open_log(FoundLog found, std::optional<LogConfig> config);
     /// In the journal when it returns (not yet synced: the first append's group covers it); files
     /// follow.
     Result<Log*> create_log(const NewLog& wanted);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "storage/load/found_log.h"
 #include "storage/log/log_instance.h"
@@ -10,7 +11,7 @@
 namespace ottla::storage {
 
 struct LoadingLog {
-    explicit LoadingLog(LogInstance& log)
+    LoadingLog(LogInstance& log, bool is_configured)
         : state(log.state()),
           directory(log.directory()),
           files(log.files()),
@@ -18,26 +19,30 @@ struct LoadingLog {
           ends(state.loading().ends),
           segments(state.loading().segments),
           epochs(state.loading().epochs),
-          producers(state.loading().producers) {}
+          producers(state.loading().producers),
+          has_topic_config(is_configured) {}
 
     /// The segments are loaded, and their records end at `log_end`.
     void set_ends(const FoundLog& found, Offset log_end) {
         const Offset start = std::max({found.log_start, segments.front()->base(), Offset{0}});
         // If the log start is above every record, the log was emptied and continues there.
         const Offset end = std::max(log_end, start);
-        const Offset log_start =
-            state.config().tiering.is_enabled ? std::min(tiered_start(found), start) : start;
+        const Offset log_start = std::min(tiered_start(found).value_or(start), start);
         ends = LogEnds(log_start, end, std::clamp(found.high_watermark, start, end));
         ends.move_local_start(start);
         state.set_cleaned_end(std::min(found.cleaned, end));
     }
 
-    /// Without a checkpoint the leader epochs tell, which go back to the log start.
-    [[nodiscard]] Offset tiered_start(const FoundLog& found) const {
+    /// The log start, if the log may have a remote part. Without a catalogue or a checkpoint the leader epochs tell,
+    /// which go back to the log start.
+    [[nodiscard]] std::optional<Offset> tiered_start(const FoundLog& found) const {
+        const bool is_tiered = state.config().tiering.is_enabled;
+        if (!is_tiered && has_topic_config) return std::nullopt;
+        if (!is_tiered && found.entry) return found.tiered_start;
         const Offset known = found.tiered_start.value_or(found.log_start);
         if (known >= Offset{0}) return known;
-        const std::optional<EpochStart> earliest = epochs.table().earliest();
-        return earliest ? earliest->start : Offset{0};
+        if (const auto earliest = epochs.table().earliest()) return earliest->start;
+        return is_tiered ? std::optional(Offset{0}) : std::nullopt;
     }
 
     LogState& state;
@@ -48,6 +53,7 @@ struct LoadingLog {
     SegmentList& segments;
     LogEpochs& epochs;
     ProducerState& producers;
+    bool has_topic_config;
 };
 
 }  // namespace ottla::storage

@@ -482,8 +482,8 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
 
 }  // namespace
 
-Task<Status> load_log(LogInstance& instance, FoundLog found) {
-    LoadingLog log(instance);
+Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_config) {
+    LoadingLog log(instance, has_topic_config);
     if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);

@@ -13,7 +13,7 @@
 
 namespace ottla::storage {
 
-/// Nobody uses the log yet.
-Task<Status> load_log(LogInstance& instance, FoundLog found);
+/// Nobody uses the log yet. Its remote part is dropped only if it has its topic's config, and that has tiering off.
+Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_config);
 
 }  // namespace ottla::storage

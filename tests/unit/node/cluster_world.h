@@ -47,6 +47,14 @@ protected:
         ASSERT_TRUE(sim::run(world_, process(id).runtime(0), broker_of(id).stop()));
         process(id).kill();
     }
+    /// Stops a node that still waits for the quorum.
+    void shut_down_during_start(int32_t id) {
+        giving_up_ = &broker_of(id);
+        process(id).runtime(0).spawn(give_up_start(broker_of(id)));
+        world_.run_for(2s);
+        giving_up_ = nullptr;
+        shut_down(id);
+    }
     /// A machine with an empty disk; returns its number.
     int32_t add_machine() {
         const auto number = static_cast<int32_t>(processes_.size()) + 1;
@@ -124,10 +132,16 @@ protected:
     sim::SimBucket bucket_{world_};
 
 private:
-    static Task<> serve(Broker& broker) {
-        const Status started = co_await broker.start();
-        EXPECT_TRUE(started) << started.error().detail;
+    static Task<> give_up_start(Broker& broker) {
+        broker.give_up_start();
+        co_return;
     }
+    Task<> serve(Broker& broker) {
+        const Status started = co_await broker.start();
+        const bool is_expected = started || &broker == giving_up_;
+        EXPECT_TRUE(is_expected) << started.error().detail;
+    }
+    const Broker* giving_up_ = nullptr;
     std::vector<sim::Process*> processes_;
 };
 

@@ -100,6 +100,21 @@ TEST_F(TieredCluster, NewReplicasCopyNothingAndServeEverything) {
     EXPECT_EQ(objects(), 9) << "a replica that is moved away deletes nothing";
 }
 
+TEST_F(TieredCluster, ANodeThatStopsBeforeItHasMetadataKeepsItsRemoteRecords) {
+    for (const int32_t id : {1, 2, 3}) process(id).kill();
+    for (const int32_t id : {1, 2}) {
+        boot(id);
+        world_.run_for(2s);
+        shut_down_during_start(id);
+    }
+    for (const int32_t id : {1, 2, 3}) boot(id);
+    world_.run_for(20s);
+    const int32_t leader = state("t").leader_id;
+    EXPECT_EQ(offset(-2, leader), 0);
+    EXPECT_EQ(values_of(fetch(0, leader).records), Values{"a"});
+    EXPECT_EQ(objects(), 9);
+}
+
 TEST_F(TieredCluster, AnOutageFailsOnlyRemoteReadsAndDelaysNoStop) {
     set_outage(true);
     write_segment("d");

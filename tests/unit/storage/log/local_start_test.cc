@@ -4,7 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "records/control.h"
+#include "storage/directory/close_directories.h"
 #include "storage/segment/catalogue.h"
 #include "tests/unit/storage/move_bench.h"
 
@@ -60,6 +63,28 @@ public:
         EXPECT_TRUE(
             bench.run(log.truncate_to(log.local_log_start() + (log.has_remote_part() ? 0 : 1))));
         EXPECT_EQ(log.first_open_transaction(), Offset{0});
+    }
+
+    /// Segment files are removed some time after the local start has passed them.
+    void stop_without_first_segment() {
+        run_for(std::chrono::minutes(1));
+        clean_stop();
+        EXPECT_EQ(count_files("00000000000000000000.log"), 0U);
+    }
+
+    /// Removes the files of the first directory whose names contain `part`.
+    void lose(std::string_view part) {
+        for (const std::string& path : bench.disk().files()) {
+            if (!path.starts_with(kFrom) || !path.contains(part)) continue;
+            EXPECT_TRUE(bench.run(ports().files.unlink(path)));
+        }
+    }
+
+    /// Opens the log without its topic's config, and closes it.
+    void close_offline() {
+        const Status closed = bench.run(close_directories(ports(), {kFrom, kTo}, settings));
+        EXPECT_TRUE(closed) << closed.error().detail;
+        kill();
     }
 
     std::string epochs;
@@ -155,6 +180,48 @@ TEST(LocalStart, KafkasFilesHaveBothStartsAndOnlyARemotePartNeedsTheNewCatalogue
     test.config.tiering.is_enabled = false;
     test.find()->configure(test.config);
     EXPECT_EQ(test.find()->log_start(), Offset{9});
+}
+
+/// From the best source of the log start to the last but one. The last is the file of the leader epochs.
+constexpr std::array<std::string_view, 2> kLogStartFiles{".ottla-", "log-start-offset-checkpoint"};
+
+TEST(LocalStart, OnlyTheTopicsConfigDropsTheRemotePart) {
+    for (size_t lost = 0; lost <= kLogStartFiles.size(); ++lost) {
+        SCOPED_TRACE(lost);
+        TieredBench test;
+        ASSERT_TRUE(test.bench.run(delete_local_before(*test.find(), Offset{9})));
+        ASSERT_TRUE(test.find()->delete_before(Offset{5}));
+        test.stop_without_first_segment();
+        for (size_t i = 0; i < lost; ++i) test.lose(kLogStartFiles.at(i));
+        test.close_offline();
+        EXPECT_EQ(test.bench.disk().contents(kFrom + "/log-start-offset-checkpoint"),
+                  "0\n1\nt 0 5\n");
+        test.start();
+        EXPECT_EQ(test.find()->log_start(), Offset{5});
+        EXPECT_EQ(test.find()->local_log_start(), Offset{9});
+
+        test.clean_stop();
+        test.config.tiering.is_enabled = false;
+        test.start();
+        EXPECT_EQ(test.find()->log_start(), Offset{9});
+    }
+}
+
+TEST(LocalStart, ALogWithoutTieringGetsNoRemotePartWhenItIsClosedOffline) {
+    for (size_t lost = 0; lost <= kLogStartFiles.size(); ++lost) {
+        SCOPED_TRACE(lost);
+        TieredBench test;
+        test.config.tiering.is_enabled = false;
+        test.find()->configure(test.config);
+        ASSERT_TRUE(test.find()->delete_before(Offset{9}));
+        test.stop_without_first_segment();
+        for (size_t i = 0; i < lost; ++i) test.lose(kLogStartFiles.at(i));
+        test.close_offline();
+        EXPECT_EQ(test.bench.disk().contents(kFrom + "/.ottla-catalogue-0").value().at(9), 2)
+            << "0.2.0 reads no later version";
+        test.start();
+        EXPECT_EQ(test.find()->log_start(), Offset{9});
+    }
 }
 
 }  // namespace
