@@ -79,6 +79,8 @@ class Records(unittest.TestCase):
         self.assertEqual([produce("bad", "avro", good, value_schema=text) for text in ('"int"', "{")], [42203, 42205])
         self.assertEqual(self.node.registry("GET /subjects/bad-value/versions"), 40401)
         self.assertEqual([self.rest.read("bad", "json", offset) for offset in (0, 5, "x")], [[], 400, 400])
+        self.rest.read("bad", "json", 5)
+        self.assertIn("GET /topics/bad/partitions/0/offsets has the valid range", self.rest.text)
 
     def test_the_records_of_a_request_share_one_limit_on_work(self):
         self.create("costly")

@@ -176,7 +176,7 @@ class SchemaTools(CommandCase):
         trust = f"schema.registry.ssl.truststore.type=PEM\nschema.registry.ssl.truststore.location={certificate}\n"
         login = "basic.auth.user.info=alice:secret\n"
         register = f"ottla schema register private - --type avro --schema-registry {url} --command-config FILE"
-        self.refused(register, "certificate", stdin=avro(), file=login)
+        self.refused(register, "schema.registry.ssl.truststore.location", stdin=avro(), file=login)
         self.refused(register, "requires a valid login", stdin=avro(), file=trust)
         self.refused(register, "certificate", stdin=avro(), file=f"{trust}{login}schema.registry.url={self.url}")
         self.assertEqual(self.do(register, avro(), file=trust + login).stderr, "")

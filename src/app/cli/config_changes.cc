@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <span>
 
 #include "app/common/spelling.h"
 #include "base/listener_settings.h"
@@ -22,6 +23,31 @@ Result<client::ConfigChange> parse_pair(std::string_view option, std::string_vie
     }
     return client::ConfigChange{std::string(name),
                                 std::string(without_blanks(text.substr(equals + 1)))};
+}
+
+bool is_known_setting(client::ConfigOf what, const std::string& name) {
+    if (what == client::ConfigOf::broker)
+        return find_broker_setting(name) != nullptr || find_listener_setting(name) != nullptr;
+    return what == client::ConfigOf::topic && find_topic_setting(name) != nullptr;
+}
+
+/// " (did you mean X?)" for the unknown setting that `error` names, or nothing.
+std::string setting_suggestion(client::ConfigOf what,
+                               const std::vector<client::ConfigChange>& changes,
+                               const Error& error) {
+    const auto unknown = std::ranges::find_if(changes, [&](const client::ConfigChange& change) {
+        return !is_known_setting(what, change.name) && error.detail.contains(change.name);
+    });
+    const bool is_invalid =
+        error.code == ErrorCode::invalid_config || error.code == ErrorCode::invalid_request;
+    if (!is_invalid || unknown == changes.end()) return {};
+    std::span<const Setting> known;
+    if (what == client::ConfigOf::broker) known = broker_settings();
+    if (what == client::ConfigOf::topic) known = topic_settings();
+    std::vector<std::string> names;
+    names.reserve(known.size());
+    for (const Setting& row : known) names.emplace_back(row.name);
+    return suggestion(unknown->name, names);
 }
 
 }  // namespace
@@ -70,12 +96,7 @@ Task<Status> change_configs(Session session,
                             std::string name,
                             std::vector<client::ConfigChange> changes) {
     for (const client::ConfigChange& change : changes) {
-        const bool is_known =
-            what == client::ConfigOf::broker
-                ? find_broker_setting(change.name) != nullptr ||
-                      find_listener_setting(change.name) != nullptr
-                : what == client::ConfigOf::topic && find_topic_setting(change.name) != nullptr;
-        if (change.value || is_known) continue;
+        if (change.value || is_known_setting(what, change.name)) continue;
         CO_TRY(const auto entries,
                co_await client::describe_configs(session.client, what, name, session.deadline()));
         std::vector<std::string> names;
@@ -86,8 +107,10 @@ Task<Status> change_configs(Session session,
                        fmt::format("cannot remove {}: unknown setting{}; nothing was changed",
                                    change.name, suggestion(change.name, names)));
     }
-    co_return co_await client::alter_configs(session.client, what, std::move(name),
-                                             std::move(changes), session.deadline());
+    Status altered = co_await client::alter_configs(session.client, what, std::move(name), changes,
+                                                    session.deadline());
+    if (!altered) altered.error().detail += setting_suggestion(what, changes, altered.error());
+    co_return altered;
 }
 
 Task<Result<std::vector<std::string>>> configured_names(Session session, client::ConfigOf what) {

@@ -33,6 +33,12 @@ std::string without_credentials(std::string url) {
     return url.contains('@') ? url.erase(start, url.rfind('@') + 1 - start) : url;
 }
 
+std::string_view truststore_hint(const Error& error) {
+    if (!error.detail.contains("certificate")) return {};
+    return "; trusted certificates come from schema.registry.ssl.truststore.location in the "
+           "file of --command-config";
+}
+
 class HttpSchemaClient final : public client::SchemaClient {
 public:
     HttpSchemaClient(Session session,
@@ -72,8 +78,9 @@ private:
             if (is_last) {
                 co_return fail(
                     ErrorCode::network_exception,
-                    fmt::format("cannot reach the schema registry at {}: {}",
-                                without_credentials(urls_.front()), response.error().detail));
+                    fmt::format("cannot reach the schema registry at {}: {}{}",
+                                without_credentials(urls_.front()), response.error().detail,
+                                truststore_hint(response.error())));
             }
             std::ranges::rotate(urls_, urls_.begin() + 1);
             if (attempt >= urls_.size()) (void)co_await runtime.sleep_for(kRegistryBackoff);

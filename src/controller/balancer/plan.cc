@@ -198,11 +198,14 @@ private:
         std::string& why = plan_.of(goal).blocked;
         if (obstacle == Obstacle::none || !why.empty()) return;
         why = name_of(partition);
-        if (obstacle == Obstacle::brokers) {
+        const size_t replicas = sources_[partition].state->replicas.size();
+        if (obstacle == Obstacle::brokers && replicas == 1) {
+            why += " needs a broker that is live and takes replicas: add a broker";
+        } else if (obstacle == Obstacle::brokers) {
             why += fmt::format(
                 " needs {} brokers, and too few are live and take replicas: add a broker, or "
                 "lower the replication factor",
-                sources_[partition].state->replicas.size());
+                replicas);
         } else if (obstacle == Obstacle::racks) {
             why +=
                 " would have more replicas in one rack: add a broker to the rack that it leaves, "

@@ -75,6 +75,15 @@ BodyTask convert(const Call& call, std::vector<FetchedRecord> records) {
     co_return co_await run_on_worker(call.runtime(), print);
 }
 
+web::ApiError read_error(const Call& call, ErrorCode code, int64_t offset) {
+    std::string detail = fmt::format("cannot read offset {}", offset);
+    if (code == ErrorCode::offset_out_of_range) {
+        detail += fmt::format("; GET /topics/{}/partitions/{}/offsets has the valid range",
+                              call.topic->name, *call.partition);
+    }
+    return kafka_error({code, std::move(detail)});
+}
+
 BodyTask read_once(Call& call, int64_t& next, size_t max_bytes) {
     protocol::FetchRequest request;
     request.isolation_level = 1;
@@ -91,8 +100,7 @@ BodyTask read_once(Call& call, int64_t& next, size_t max_bytes) {
         co_return std::string(kNoRecords);
     const auto& data = response->responses[0].partitions[0];
     if (data.error_code != 0)
-        co_return std::unexpected(
-            kafka_error({ErrorCode{data.error_code}, fmt::format("cannot read offset {}", next)}));
+        co_return std::unexpected(read_error(call, ErrorCode{data.error_code}, next));
     if (!data.records || data.records->empty()) co_return std::string(kNoRecords);
     auto unpack = [&] {
         return unpack_records(data, next, max_bytes,

@@ -255,6 +255,14 @@ TEST_F(BalancerTest, TheThrottleIsSharedAndDoublesWithoutProgress) {
     EXPECT_EQ(replicas(0), Ids{1});
 }
 
+TEST_F(BalancerTest, TheAdviceForASingleReplicaIsNotToLowerTheReplicationFactor) {
+    start("--");
+    create(assigned("t", {{0, {1}}}));
+    fence(2);
+    EXPECT_THAT(set("decommission", "1"),
+                HasSubstr("t-0 needs a broker that is live and takes replicas: add a broker"));
+}
+
 TEST_F(BalancerTest, AnImpossibleDecommissionIsRefusedWithItsReason) {
     start("aabc");
     create(assigned("t", {{0, {1, 3, 4}}}));
