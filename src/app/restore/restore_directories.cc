@@ -68,7 +68,7 @@ Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan
     CO_TRY_STATUS(co_await write_quorum(plan));
     // The broker continues its placeholder's registration, and so stays in the ISRs.
     node::IncarnationFiles incarnation(files_, node_.id);
-    CO_TRY_STATUS(co_await incarnation.open(paths, false));
+    co_await incarnation.open(paths);
     co_await incarnation.begin(plan.id, BrokerEpoch{-1}, true);
     for (const Directory& directory : directories_) {
         CO_TRY_STATUS(co_await write_text(directory.path, storage::kLogStartFile,

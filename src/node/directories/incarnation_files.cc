@@ -21,7 +21,7 @@ constexpr size_t kLargestFile = 256;
 constexpr BrokerEpoch kUnclean{-1};
 
 std::string path_in(const std::string& directory) {
-    return storage::join_path(directory, ".ottla-incarnation");
+    return storage::join_path(directory, storage::kIncarnationFile);
 }
 
 /// Not by read_file: files in /proc have no size.
@@ -68,19 +68,14 @@ IncarnationFiles::Content IncarnationFiles::parse(std::string_view text) const {
     return to_text(content) == text ? content : Content{};
 }
 
-Task<Status> IncarnationFiles::open(std::vector<std::string> directories, bool damaged) {
+Task<> IncarnationFiles::open(std::vector<std::string> directories) {
     directories_ = std::move(directories);
     const Result<std::string> boot_id = co_await read_boot_id(files_);
     boot_id_ = boot_id.value_or("");
     for (const std::string& directory : directories_) {
-        Status removed;
-        if (damaged) removed = co_await remove(directory);
-        // The first removal withdraws what the other files say, so their disks may fail.
-        if (!removed && found_.empty()) co_return removed;
         const auto bytes = co_await storage::read_file(files_, path_in(directory), kLargestFile);
         found_.push_back(bytes ? parse(bytes->text()) : Content{});
     }
-    co_return Status();
 }
 
 BrokerEpoch IncarnationFiles::previous_epoch(const metadata::MetadataImage& image,

@@ -24,8 +24,8 @@ class IncarnationFiles {
 public:
     IncarnationFiles(FileSystem& files, BrokerId self) : files_(files), self_(self) {}
 
-    /// After the directories were replayed. If that met damage, the files are removed.
-    Task<Status> open(std::vector<std::string> directories, bool damaged);
+    /// After the directories were replayed, which removes the file of a corrupt one.
+    Task<> open(std::vector<std::string> directories);
     /// What to register with. `image` is up to date; `online` are this run's directories; `clean` is the epoch of a
     /// clean stop, or -1.
     [[nodiscard]] BrokerEpoch previous_epoch(const metadata::MetadataImage& image,

@@ -117,7 +117,7 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
         lifecycle_.log().write(LogLevel::warning, "corruption detected: " + line);
     }
     const auto served = directories_->served();
-    CO_TRY_STATUS(co_await incarnation_.open(paths, !directories_->damage().empty()));
+    co_await incarnation_.open(paths);
     for (uint32_t index = 0; index < config_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };
         auto opening = control_.on(ShardIndex{index}, std::move(work));

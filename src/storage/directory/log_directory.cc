@@ -213,6 +213,18 @@ Task<Status> LogDirectory::recover() {
 }
 
 Task<Status> LogDirectory::replay() {
+    Status replayed = co_await replay_journals();
+    const bool is_refused = !replayed && replayed.error().code == ErrorCode::corrupt;
+    if (is_refused || !damage_.empty()) {
+        CO_TRY_STATUS(co_await remove_file(ports_.files, file(kIncarnationFile)));
+        CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    }
+    // Without the guard what opens the logs may cut what the journals would bring again.
+    if (replayed && !guarded_) replayed = co_await finish_recovery();
+    co_return replayed;
+}
+
+Task<Status> LogDirectory::replay_journals() {
     const Instant began = ports_.runtime.now();
     CO_TRY(const auto names, co_await ports_.files.list(path_));
     JournalSearch search{.directory = path_,
@@ -235,8 +247,6 @@ Task<Status> LogDirectory::replay() {
     CO_TRY_STATUS(co_await find_logs(entries));
     CO_TRY_STATUS(co_await find_copies(entries));
     restart_.replaying = ports_.runtime.now() - began - restart_.finding;
-    // Without the guard what opens the logs may cut what the journals would bring again.
-    if (!guarded_) CO_TRY_STATUS(co_await finish_recovery());
     co_return Status();
 }
 

@@ -87,7 +87,8 @@ public:
     Task<> leave_as_found();
     /// Replays every journal found, whatever the shard count was, into the segments. A stale
     /// journal over bytes that somebody else wrote is refused by name (corrupt). Without the guard
-    /// it finishes the recovery too.
+    /// it finishes the recovery too. Any corruption removes the incarnation file, also if the replay fails: the
+    /// operator's repair may lose records and leaves no trace, and the broker must then not be an eligible leader.
     Task<Status> replay();
     /// What was replayed is synced, what is known of the logs written, then the journals are removed.
     /// no_space: nothing is lost by it; ask again.
@@ -120,6 +121,7 @@ public:
 private:
     LogDirectory(Ports ports, std::string path, StorageSettings settings);
     Task<Status> read_state();
+    Task<Status> replay_journals();
     Task<Status> read_sums(std::string_view meta, std::string_view shutdown);
     Task<Status> write_sums(bool stopped, std::optional<MetadataEnd> metadata = {});
     Task<Result<OffsetCheckpoint>> read_checkpoint(std::string_view name);

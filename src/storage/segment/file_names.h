@@ -27,6 +27,8 @@ inline constexpr std::string_view kMetaPropertiesFile = "meta.properties";
 inline constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
 inline constexpr std::string_view kLockFile = ".lock";
 inline constexpr std::string_view kGuardFolder = ".ottla";
+/// Shows that the directory has every record that it acknowledged (docs/adr/0089).
+inline constexpr std::string_view kIncarnationFile = ".ottla-incarnation";
 inline constexpr std::string_view kRecoveryPointFile = "recovery-point-offset-checkpoint";
 inline constexpr std::string_view kLogStartFile = "log-start-offset-checkpoint";
 inline constexpr std::string_view kHighWatermarkFile = "replication-offset-checkpoint";

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who stays an eligible leader over a crash.
+#include "storage/directory/close_directories.h"
 #include "tests/unit/node/cluster_world.h"
 
 namespace ottla::test {
@@ -8,8 +9,9 @@ namespace {
 class EligibleReplica : public ClusterWorld {
 protected:
     /// Node 1 is killed and becomes eligible; then the leader goes for good.
-    void lose_both(Configs configs = {}) {
+    void lose_both(Configs configs = {}, Duration topic_age = {}) {
         create("t", {kObserver, 1}, std::move(configs));
+        if (topic_age > Duration{}) world_.run_for(topic_age);
         ASSERT_EQ(write(kObserver, "t", {"kept"}), 0);
         for (const int32_t id : {1, kObserver}) {
             process(id).kill();
@@ -28,6 +30,20 @@ protected:
         boot(1);
         world_.run_for(12s);
         return state("t", 1).leader_id == 1;
+    }
+    /// As `ottla storage close` on node 1.
+    Status close_offline() {
+        process(1).start();
+        auto closing = storage::close_directories(process(1).ports(0), {"/data"});
+        Status closed = sim::run(world_, process(1).runtime(0), std::move(closing));
+        process(1).kill();
+        return closed;
+    }
+    void remove_files(std::string_view prefix) {
+        for (const std::string& path : disk(1).files()) {
+            if (!path.starts_with(prefix)) continue;
+            ASSERT_TRUE(disk(1).unlink(path));
+        }
     }
     const Configs relaxed_{{"flush.messages", "9223372036854775807"}};
 };
@@ -75,6 +91,35 @@ TEST_F(EligibleReplica, DoesNotLeadFromADamagedDirectory) {
     lose_both();
     ASSERT_TRUE(disk(1).flip_bit("/data/.ottla-sums", 30, 1));
     EXPECT_FALSE(leads_after_a_start());
+}
+
+TEST_F(EligibleReplica, LeadsFromAnIntactDirectoryThatWasClosedOffline) {
+    lose_both();
+    ASSERT_TRUE(close_offline());
+    EXPECT_TRUE(leads_after_a_start());
+}
+
+TEST_F(EligibleReplica, DoesNotLeadFromACorruptDirectoryThatWasClosedOffline) {
+    lose_both();
+    ASSERT_TRUE(disk(1).flip_bit("/data/.ottla-sums", 30, 1));
+    ASSERT_TRUE(close_offline());
+    EXPECT_FALSE(leads_after_a_start());
+}
+
+TEST_F(EligibleReplica, DoesNotLeadAfterTheOperatorGaveUpItsJournal) {
+    lose_both({}, 12s);
+    remove_files("/data/.ottla-journal-");
+    const Status closed = close_offline();
+    ASSERT_FALSE(closed);
+    ASSERT_TRUE(closed.error().detail.contains("remove /data/.ottla-catalogue-*"));
+    remove_files("/data/.ottla-catalogue-");
+    EXPECT_FALSE(leads_after_a_start());
+
+    boot(kObserver);
+    world_.run_for(12s);
+    const auto fetched = ask_node(1, 12, fetch_request(12, "t", {}, {{0, 0}}));
+    EXPECT_EQ(values_of(fetched.responses.at(0).partitions.at(0).records),
+              std::vector<std::string>{"kept"});
 }
 
 using SingleNode = BrokerWorld;
