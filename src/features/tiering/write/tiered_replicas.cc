@@ -25,6 +25,7 @@ replication::RemoteUsage TieredReplicas::usage(const PartitionKey& key) const {
 
 Task<> TieredReplicas::run() {
     constexpr Duration kMaxDelay = std::chrono::milliseconds(250);
+    context_.background.spawn(find_store());
     Instant next_round;
     while (!context_.background.is_stopped()) {
         const Settings& settings = context_.services.metadata.settings();
@@ -50,6 +51,15 @@ Task<> TieredReplicas::run() {
             context_.background.spawn(check(key, entries_[key]));
         }
         (void)co_await context_.background.sleep_for(std::min(interval, kMaxDelay));
+    }
+}
+
+Task<> TieredReplicas::find_store() {
+    while (!context_.background.is_stopped()) {
+        const Status owned = co_await writer_.check_owner();
+        has_found_store_ = owned.has_value();
+        if (has_found_store_) co_return;
+        (void)co_await context_.background.sleep_for(std::chrono::seconds(1));
     }
 }
 
@@ -132,6 +142,7 @@ Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {
         due_.emplace(key, Instant());
     }
     if (local.local_start <= log.local_log_start()) co_return Status();
+    if (!has_found_store_) co_return fail(ErrorCode::would_block);
     CO_TRY_STATUS(co_await storage::delete_local_before(log, local.local_start));
     context_.witness(log);
     co_return Status();

@@ -2,6 +2,9 @@
 // TieredReplicas: carries out state/decisions.h for the partitions of one shard. Each is checked periodically, and when its
 // remote metadata changes. A check applies retention and never waits for the store. A leader's work on the store runs beside
 // it, one coroutine for each partition that has any.
+//
+// Invariant: local retention deletes nothing before this node has found its cluster's store. The leader may have uploaded
+// to a folder that only its own machine has.
 #pragma once
 
 #include <cstdint>
@@ -51,6 +54,7 @@ private:
         }
     };
 
+    Task<> find_store();
     Task<> schedule_all();
     Task<> check(PartitionKey key, Entry& entry);
     Task<Status> apply_retention(PartitionKey key, Entry& entry);
@@ -73,6 +77,7 @@ private:
     std::map<PartitionKey, Entry> entries_;
     std::map<PartitionKey, Instant> due_;
     uint64_t round_ = 0;
+    bool has_found_store_ = false;
     Budget checks_{context_.runtime, 16};
 };
 

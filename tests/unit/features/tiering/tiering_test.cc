@@ -115,6 +115,26 @@ TEST_F(TieredCluster, ANodeThatStopsBeforeItHasMetadataKeepsItsRemoteRecords) {
     EXPECT_EQ(objects(), 9);
 }
 
+TEST_F(TieredCluster, AReplicaKeepsItsSegmentsUntilItsNodeHasReachedTheStore) {
+    const auto has_segment = [this](int32_t id) {
+        return disk(id).exists("/data/t-0/00000000000000000003.log");
+    };
+    ASSERT_EQ(configure({{"local.retention.ms", "-2"}, {"segment.ms", "1000"}}), 0);
+    write_segment("d");
+    ASSERT_EQ(offset(-5), 3);
+    shut_down(2);
+    set_outage(true);
+    boot(2);
+    world_.run_for(3s);
+    ASSERT_EQ(configure({{"local.retention.ms", "1"}}), 0);
+    world_.run_for(60s);
+    EXPECT_FALSE(has_segment(1));
+    EXPECT_TRUE(has_segment(2));
+    set_outage(false);
+    world_.run_for(90s);
+    EXPECT_FALSE(has_segment(2));
+}
+
 TEST_F(TieredCluster, AnOutageFailsOnlyRemoteReadsAndDelaysNoStop) {
     set_outage(true);
     write_segment("d");
