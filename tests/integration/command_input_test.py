@@ -47,6 +47,7 @@ class Options(CommandCase):
             "ottla topic alter orders --partitions 1 --config retention.ms=5": "INVALID_PARTITIONS",
             "ottla config alter topic orders --unset retention.sm": "did you mean retention.ms?",
             "ottla config alter topic orders --set retention.sm=5": "did you mean retention.ms?",
+            "ottla config alter topic orders --set log.retention.ms=5": "did you mean retention.ms?",
             "ottla config alter broker 1 --set log.retention.sm=5": "did you mean log.retention.ms?",
             "ottla quota remove producer_rate --user u": "unknown quota",
             "ottla quota set producer_byte_rate=500.000 --user u": "without separators",

@@ -46,7 +46,12 @@ std::string setting_suggestion(client::ConfigOf what,
     if (what == client::ConfigOf::topic) known = topic_settings();
     std::vector<std::string> names;
     names.reserve(known.size());
-    for (const Setting& row : known) names.emplace_back(row.name);
+    for (const Setting& row : known) {
+        // The broker's name of a topic setting can be closer in spelling to an unrelated one.
+        if (std::ranges::count(broker_synonyms(row.name), unknown->name) > 0)
+            return fmt::format(" (did you mean {}?)", row.name);
+        names.emplace_back(row.name);
+    }
     return suggestion(unknown->name, names);
 }
 
