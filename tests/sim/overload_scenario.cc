@@ -37,8 +37,14 @@ ClusterOptions options_of(const ScenarioOptions& options) {
     cluster.wrong_settings = {
         {"queued.max.request.bytes", std::to_string(draw_magnitude(random, 1'000, 12))},
         {"ottla.memory.bytes", std::to_string(draw_magnitude(random, 1 << 20, 6))},
-        {"replica.fetch.max.bytes", std::to_string(draw_magnitude(random, 1 << 16, 4))},
         {"replica.lag.time.max.ms", "4000"}};
+    // A follower copies one response per round trip. With the few KB that other scenarios allow, what a leader admits
+    // at once takes longer than the lag time, and the follower rightly leaves the ISR.
+    for (const char* name :
+         {"replica.fetch.max.bytes", "replica.fetch.response.max.bytes", "fetch.max.bytes"}) {
+        const uint64_t bytes = draw_magnitude(random, 1 << 16, 4);
+        cluster.wrong_settings.emplace_back(name, std::to_string(bytes));
+    }
     return cluster;
 }
 
