@@ -45,7 +45,10 @@ def send(producer, value, chance, transaction=0):
 
 
 def produce(name, chance):
-    producer = kafka.Producer(settings(name, {"enable.idempotence": True}, {"request.timeout.ms": 3000}))
+    """With several requests in flight, librdkafka can duplicate timed-out records by itself (docs/CLIENTS.md).
+    The transactional producers do pipeline their requests."""
+    impatient = {"request.timeout.ms": 3000, "max.in.flight.requests.per.connection": 1}
+    producer = kafka.Producer(settings(name, {"enable.idempotence": True}, impatient))
     for sequence in itertools.count(1):
         last = STOPPING.is_set()
         send(producer, f"{name}:{sequence}", chance)
