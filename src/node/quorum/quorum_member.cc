@@ -88,6 +88,12 @@ Task<Status> QuorumMember::join() {
     co_return *quorum_started_;
 }
 
+metadata::DeletionEvidence QuorumMember::deletion_evidence() const {
+    // A quorum that never knew this broker may have been founded anew.
+    if (image()->broker(config_.id) == nullptr) return {};
+    return {quorum_->found().topics(), true};
+}
+
 Task<> QuorumMember::start_quorum() {
     const Gate::Pass pass = lifecycle_.background().enter();
     quorum_started_ = co_await quorum_->start();

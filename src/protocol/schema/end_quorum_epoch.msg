@@ -21,6 +21,7 @@ request
     host string
     port uint16
   founded_at       int64 v1+ tag 10000  # Ottla's own: when the sender's cluster was founded; 0: unknown
+  history_id       int64 v1+ tag 10001  # Ottla's own: the sender's metadata history; 0: unknown
 
 response
   error_code     int16

@@ -36,6 +36,8 @@ request
     partitions [int32]
   rack_id               string             v11+
   founded_at            int64              v12+ tag 10000  # Ottla's own, in the metadata quorum: when the sender's cluster was founded; 0: unknown
+  history_id            int64              v12+ tag 10001  # Ottla's own: the sender's metadata history; 0: unknown
+  wants_history         bool               v12+ tag 10002  # Ottla's own: requests the history of the metadata log
 
 response
   throttle_time_ms int32
@@ -72,3 +74,4 @@ response
     port    int32
     rack    string?
   founded_at       int64                    v12+ tag 10000  # Ottla's own, in the metadata quorum: when the sender's cluster was founded; 0: unknown
+  history          string                   v12+ tag 10001  # Ottla's own: the history of the metadata log, if it was requested

@@ -19,6 +19,8 @@ request
       last_offset          int64
       pre_vote             bool  v2+  # would you vote for me?
   founded_at int64 tag 10000  # Ottla's own: when the sender's cluster was founded; 0: unknown
+  history_id int64 tag 10001  # Ottla's own: the sender's metadata history; 0: unknown
+  is_recovering bool tag 10002  # Ottla's own: the candidate recovers a lost quorum
 
 response
   error_code     int16
@@ -34,3 +36,4 @@ response
     node_id int32
     host    string
     port    uint16
+  lacks_log      bool tag 10000  # Ottla's own: the voter has lost its log, so its vote starts a new metadata history
