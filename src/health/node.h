@@ -73,6 +73,8 @@ struct NodeState {
     int64_t corrupt_files = 0;
     int64_t uncleanable_partitions = 0;
     int64_t retention_blocked_partitions = 0;
+    /// Logs that were set aside because the metadata does not explain them.
+    Tally unexplained_logs;
     /// Of tiered storage, a sentence each.
     std::vector<std::string> remote_problems;
     int64_t pending_upload_bytes = 0;

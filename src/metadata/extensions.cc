@@ -35,6 +35,18 @@ Status check_not_registry_topic(const MetadataImage& image,
                             topic, change));
 }
 
+BrokerId first_node_below(const MetadataImage& image, int16_t level) {
+    const auto first_of = [level](const auto& nodes) {
+        for (const auto& [id, node] : nodes) {
+            const auto found = node->features.find(kOttlaVersion);
+            if (found == node->features.end() || found->second.max < level) return id;
+        }
+        return kNoBroker;
+    };
+    const BrokerId broker = first_of(image.brokers);
+    return broker != kNoBroker ? broker : first_of(image.controllers);
+}
+
 Status check_extension_setting(const MetadataImage& image, std::string_view name) {
     const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
     if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return {};

@@ -13,6 +13,8 @@
 namespace ottla::metadata {
 
 inline constexpr std::string_view kOttlaVersion = "ottla.version";
+/// The level from which a node knows the trash and ottla.deletion.protection.
+inline constexpr int16_t kTrashLevel = 2;
 /// Registered in the same way by brokers that have schema.registry.listener.
 inline constexpr std::string_view kSchemaRegistryFeature = "ottla.schema.registry";
 inline constexpr std::string_view kSchemasTopic = "_schemas";
@@ -35,6 +37,9 @@ BrokerId first_without_extensions(const Nodes& nodes) {
     }
     return kNoBroker;
 }
+
+/// The first registered broker or controller whose ottla.version is below `level`, or kNoBroker.
+BrokerId first_node_below(const MetadataImage& image, int16_t level);
 
 /// Refuses a topic or group setting of Ottla's own while a node would ignore or drop it.
 Status check_extension_setting(const MetadataImage& image, std::string_view name);

@@ -125,13 +125,9 @@ constexpr Setting kLogsRows[] = {
     {"log.roll.ms", int64, kUnset, "1..", kDynamic, "The age at which a segment is rolled."},
     {"log.segment.bytes", int32, "1073741824", "1048576..", kDynamic,
      "The size at which a segment is rolled."},
-    {"log.segment.delete.delay.ms",
-     int64,
-     "60000",
-     "0..",
-     kDynamic,
-     {},
-     "Segment files are unlinked immediately; reads in progress still complete (docs/adr/0040)."},
+    {"log.segment.delete.delay.ms", int64, "60000", "0..", kDynamic,
+     "How long a deleted topic stays in the trash of an upgraded cluster, until "
+     "ottla.trash.retention.ms is set. Single segments are unlinked immediately."},
     {"num.recovery.threads.per.data.dir",
      int32,
      "2",
@@ -179,6 +175,10 @@ constexpr Setting kLogsRows[] = {
      "checksums; 0 disables scrubbing."},
     {kOttlaScrubIntervalMs, int64, "604800000", "1000..", kStatic,
      "The interval between the starts of two scrubs of all closed segments."},
+    {kOttlaTrashRetentionMs, int64, kUnset, "0..", kDynamic,
+     "How long a deleted topic can be undeleted; 0 turns the trash off and empties it. Unset, it is "
+     "24 hours in a cluster that was created with the trash, and otherwise the topic's "
+     "file.delete.delay.ms. The active controller's value counts."},
 };
 
 }  // namespace

@@ -44,13 +44,9 @@ constexpr Setting kRows[] = {
      "removal."},
     {topic_setting::kErrorsDeadletterqueueGroupEnable, boolean, "false", "", kDynamic,
      "Whether share groups may use this topic as their dead-letter topic."},
-    {"file.delete.delay.ms",
-     int64,
-     "60000",
-     "0..",
-     kDynamic,
-     {},
-     "Segment files are unlinked immediately; reads in progress still complete (docs/adr/0040)."},
+    {"file.delete.delay.ms", int64, "60000", "0..", kDynamic,
+     "How long a deleted topic stays in the trash of an upgraded cluster, until "
+     "ottla.trash.retention.ms is set. Single segments are unlinked immediately."},
     {topic_setting::kFlushMessages, int64, "9223372036854775807", "1..", kDynamic,
      "Explicitly setting 9223372036854775807 acknowledges records before they are synced to disk "
      "(relaxed durability), unless flush.ms has that value too, as when a tool copies all "

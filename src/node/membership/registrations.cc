@@ -27,7 +27,7 @@ void add_feature_ranges(Request& request, const metadata::MetadataImage& image) 
         const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
         request.features.push_back({name, range.min, most});
     }
-    request.features.push_back({std::string(metadata::kOttlaVersion), 0, 1});
+    request.features.push_back({std::string(metadata::kOttlaVersion), 0, metadata::kTrashLevel});
 }
 
 }  // namespace

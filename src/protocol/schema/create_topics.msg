@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Creates topics, by count and factor or by a full assignment. v4 takes -1 for the defaults, v5 tells
 # configs.
+# Tags from 20000 on are Ottla's own, for `topic undelete`. It sends num_partitions 0, so that a node which skips
+# them refuses the request.
 api 19 CreateTopics broker controller
 versions 2-7
 flexible 5
@@ -16,6 +18,15 @@ request
     configs            [CreatableTopicConfig]
       name  string
       value string?
+    ottla_undelete_id  uuid        v7+ tag 20000
+    ottla_accept_loss  bool        v7+ tag 20001
+    ottla_copies       [OttlaCopy] v7+ tag 20002  # what the brokers have kept of it
+      partition   int32
+      broker_id   int32
+      directory   uuid
+      last_epoch  int32
+      end_offset  int64
+      is_complete bool
   timeout_ms    int32 = 60000
   validate_only bool  # answer as if, create nothing
 
@@ -35,3 +46,5 @@ response
       read_only     bool
       config_source int8 = -1
       is_sensitive  bool
+    ottla_end_offsets       [int64]                  v7+ tag 20000  # of an undeleted topic, by partition
+    ottla_incomplete        [int32]                  v7+ tag 20001  # its partitions that may lack records

@@ -10,6 +10,7 @@ request
     topic_id uuid
   topic_names [string]           v1-5
   timeout_ms  int32
+  ottla_purge [uuid]             v6+ tag 20000  # Ottla's own: these topics leave the trash for good
 
 response
   throttle_time_ms int32

@@ -8,6 +8,8 @@ request
   topics [DescribableLogDirTopic]?
     topic      string
     partitions [int32]
+  ottla_trash    bool v4+ tag 20000  # Ottla's own: also list the trash
+  ottla_hold_id  uuid v4+ tag 20001  # only this topic, which does not give way to disk pressure for a while
 
 response
   throttle_time_ms int32
@@ -25,3 +27,20 @@ response
     total_bytes  int64 = -1             v4+
     usable_bytes int64 = -1             v4+
     is_cordoned  bool = False           v5+
+  ottla_has_trash  bool                    v4+ tag 20000  # the broker has understood ottla_trash
+  ottla_trash      [OttlaTrashTopic]       v4+ tag 20001
+    topic_id   uuid
+    name       string
+    state      int8  # 0: deleted, 1: the metadata does not explain it, 2: its files are being removed
+    since_ms   int64
+    expires_ms int64 = -1
+    partitions int32
+    is_busy    bool  # more of its logs are on their way into the trash
+    logs       [OttlaTrashLog]
+      partition       int32
+      directory       uuid
+      bytes           int64
+      last_epoch      int32 = -1
+      end_offset      int64 = -1
+      has_remote_part bool
+      is_complete     bool

@@ -104,6 +104,7 @@ public:
     /// Copies that somebody, Kafka perhaps, was making of logs of other directories (log_move.h): to be
     /// begun anew, and then removed.
     [[nodiscard]] const std::vector<FoundCopy>& copies() const { return copies_; }
+    [[nodiscard]] const std::vector<KeptLog>& kept_logs() const { return kept_; }
     /// Between recover() and begin_serving(): this log is in another directory now.
     Task<Status> remove_log(TopicPartition name);
     /// From here on the directory is not clean: guard in place, clean-shutdown file gone, both
@@ -152,6 +153,7 @@ private:
     std::vector<FoundLog> logs_;
     std::vector<FoundLog> absent_;
     std::vector<FoundCopy> copies_;
+    std::vector<KeptLog> kept_;
     DirectorySums sums_;
     std::vector<Damage> damage_;
     /// Journal files that nobody needs.

@@ -24,6 +24,7 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 #include "records/codec.h"
+#include "storage/directory/kept_log.h"
 #include "storage/disk/store_observer.h"
 #include "storage/load/found_log.h"
 #include "storage/log/log.h"
@@ -116,6 +117,12 @@ public:
     Task<Status> delete_log(Log& log);
     /// Deletes a log that was not opened. A log in another directory may have its name by now.
     Task<Status> discard_log(FoundLog found);
+    /// As those two, but the folder stays under the name of `kept`, with every record of the log. The
+    /// result names its directory. After no_space the log is as it was, and the call may be repeated.
+    Task<Result<KeptLog>> set_aside(Log& log, KeptLog kept);
+    Task<Result<KeptLog>> set_aside(FoundLog found, KeptLog kept);
+    /// Serves a kept log again. It loses no record until it is configured. not_found: it is gone.
+    Task<Result<Log*>> restore_log(KeptLog kept, TopicPartition name);
     [[nodiscard]] Log* find(const TopicPartition& name) const;
 
     /// Begins to copy the log to another directory, where it goes on when the copy has everything
