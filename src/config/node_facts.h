@@ -53,6 +53,8 @@ struct NodeFacts {
     /// process.roles.
     bool is_broker = true;
     bool is_controller = true;
+    /// A recovery has replaced this node's metadata log, so its logs may be newer than the metadata.
+    bool has_replaced_metadata = false;
     /// Where this node's controller is asked, by other nodes and by administrators.
     std::vector<ListenerConfig> controller_listeners;
     /// The same as others reach it: addresses, none of them "everywhere".

@@ -40,14 +40,14 @@ Task<Status> ControllerClient::log_moved(AssignedLog log) {
     co_return Status();
 }
 
-Task<Status> ControllerClient::recreate_log(PartitionKey key, LeaderEpoch epoch) {
+Task<Status> ControllerClient::recreate_log(PartitionKey key, LeaderEpoch epoch, bool keeps_old) {
     if (runtime().shard() != router().control()) {
-        auto work = [key, epoch](ControllerClient& there) {
-            return there.recreate_log(key, epoch);
+        auto work = [key, epoch, keeps_old](ControllerClient& there) {
+            return there.recreate_log(key, epoch, keeps_old);
         };
         co_return co_await on(router().control(), work);
     }
-    link_->recreate_log(key, epoch);
+    link_->recreate_log(key, epoch, keeps_old);
     co_return Status();
 }
 

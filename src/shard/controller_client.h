@@ -41,7 +41,7 @@ public:
     Task<NodeReport> report();
     Task<Status> assign_directories(std::vector<AssignedLog> logs);
     Task<Status> log_moved(AssignedLog log);
-    Task<Status> recreate_log(PartitionKey key, LeaderEpoch epoch);
+    Task<Status> recreate_log(PartitionKey key, LeaderEpoch epoch, bool keeps_old);
 
     /// Whether no other broker can have taken over a partition that this one leads, by this shard's
     /// copy of ControllerLink::metadata_valid_until.

@@ -52,7 +52,8 @@ public:
     /// A log of this node is in that directory now.
     virtual void log_moved(const AssignedLog& log) = 0;
     /// A follower outside the ISR gets a new, empty log, unless the leader epoch changes first.
-    virtual void recreate_log(const PartitionKey& key, LeaderEpoch epoch) = 0;
+    /// `keeps_old`: the old log is set aside, not deleted.
+    virtual void recreate_log(const PartitionKey& key, LeaderEpoch epoch, bool keeps_old) = 0;
 };
 
 }  // namespace ottla::broker

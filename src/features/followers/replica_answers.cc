@@ -182,7 +182,7 @@ Task<> ReplicaFetcher::replicate_again(PartitionKey key, std::string why) {
     log_.write(LogLevel::warning,
                fmt::format("deleting {} to replicate it again: {}", partition.log().path(), why));
     leave(key);
-    (void)co_await controller_.recreate_log(key, partition.leadership().epoch);
+    (void)co_await controller_.recreate_log(key, partition.leadership().epoch, false);
 }
 
 bool ReplicaFetcher::take_records(const PartitionKey& key,

@@ -36,7 +36,7 @@ public:
         return node_.metadata.metadata_valid_until();
     }
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
-    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override {
+    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch, bool) override {
         node_.metadata.recreate_log(key, epoch);
     }
     void log_moved(const broker::AssignedLog& log) override {

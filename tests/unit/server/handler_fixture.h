@@ -69,7 +69,7 @@ public:
         co_return Status();
     }
     broker::NodeReport report() const override { return {}; }
-    void recreate_log(const broker::PartitionKey&, LeaderEpoch) override {}
+    void recreate_log(const broker::PartitionKey&, LeaderEpoch, bool) override {}
     void log_moved(const broker::AssignedLog&) override {}
     std::vector<std::string> created;
     std::vector<controller::Asker> askers;
