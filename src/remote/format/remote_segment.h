@@ -35,6 +35,9 @@ struct RemoteSegment {
     std::vector<storage::EpochStart>
         epochs;                   ///< rising; from `start` or, if that was higher, the log start
     std::string custom_metadata;  ///< of the plugin that wrote it
+    /// The topic's name in the keys of its objects, which an undelete may have changed since.
+    /// Empty: the name that its partition has.
+    std::string topic;
     bool operator==(const RemoteSegment&) const = default;
 };
 

@@ -118,7 +118,7 @@ public:
     /// Deletes a log that was not opened. A log in another directory may have its name by now.
     Task<Status> discard_log(FoundLog found);
     /// As those two, but the folder stays under the name of `kept`, with every record of the log. The
-    /// result names its directory. After no_space the log is as it was, and the call may be repeated.
+    /// result names its directory. On a full disk an unexplained log waits, and another is deleted (no_space).
     Task<Result<KeptLog>> set_aside(Log& log, KeptLog kept);
     Task<Result<KeptLog>> set_aside(FoundLog found, KeptLog kept);
     /// Serves a kept log again. It loses no record until it is configured. not_found: it is gone.
