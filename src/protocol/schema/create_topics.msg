@@ -27,6 +27,7 @@ request
       last_epoch  int32
       end_offset  int64
       is_complete bool
+    ottla_adopts       bool        v7+ tag 20003  # the copies are unexplained logs, not those of a deleted topic
   timeout_ms    int32 = 60000
   validate_only bool  # answer as if, create nothing
 
