@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 
-COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4"}
+COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4"}
 RELEASE = os.environ.get("OTTLA_OLD_RELEASE", list(COMMITS)[-1])
 COMMIT = COMMITS[RELEASE]
 ROOT = pathlib.Path(__file__).resolve().parents[3]
