@@ -70,8 +70,11 @@ if(OTTLA_FAST_TOOLS)
     endif()
     find_program(OTTLA_CCACHE ccache)
     if(OTTLA_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-        # ccache needs these settings for precompiled headers.
-        set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1
+        # These settings let ccache work with precompiled headers, and share objects between clones. The ignored
+        # options are the paths of the profile and of the precompiled headers, whose contents it hashes anyway.
+        set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+            CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_NODEPEND=1 CCACHE_PCH_EXTSUM=1
+            "CCACHE_IGNOREOPTIONS=-fprofile-use=* -Xclang ${PROJECT_BINARY_DIR}/*"
             CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${OTTLA_CCACHE})
         target_compile_options(ottla_flags INTERFACE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
     endif()

@@ -9,12 +9,22 @@ function(ottla_precompiled name header)
     target_precompile_headers(${name} PRIVATE ${header})
     target_link_libraries(${name} PRIVATE ottla_flags fmt::fmt)
     add_dependencies(${name} ottla_generated)
+    # ccache hashes this file in place of clang's precompiled header, which holds the clone's path. The text of the
+    # headers is still hashed, because it is a part of each unit's preprocessed source.
+    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
 endfunction()
 
-foreach(header pch protocol_pch server_pch)
+foreach(header pch protocol_pch)
     ottla_precompiled(ottla_${header} ${CMAKE_CURRENT_LIST_DIR}/${header}.h)
     target_compile_options(ottla_${header} PRIVATE -fno-exceptions)
 endforeach()
+
+function(ottla_reuse_precompiled target precompiled is_cold)
+    # GCC rejects a header that was precompiled at another level of optimization.
+    if(NOT (is_cold AND OTTLA_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
+        target_precompile_headers(${target} REUSE_FROM ${precompiled})
+    endif()
+endfunction()
 
 # ottla_unit_sources(target file...): adds files to a target as one unity group. They share their anonymous namespaces,
 # so their private names must differ (tests/tidy/units.py).
@@ -42,13 +52,12 @@ function(ottla_units target)
     endforeach()
 endfunction()
 
-# ottla_module(name [EXCEPTIONS | PROTOCOL | SERVER] [COLD] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
+# ottla_module(name [EXCEPTIONS | PROTOCOL] [COLD] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
 #   EXCEPTIONS   it uses a library that throws, and has no precompiled header. Our own code does not throw
 #   PROTOCOL     its precompiled header has the generated messages
-#   SERVER       its precompiled header also has the headers of the server and the shard
 #   COLD         no record passes through it, so a release optimizes it one level less
 function(ottla_module name)
-    cmake_parse_arguments(ARG "EXCEPTIONS;PROTOCOL;SERVER;COLD" "" "LINK" ${ARGN})
+    cmake_parse_arguments(ARG "EXCEPTIONS;PROTOCOL;COLD" "" "LINK" ${ARGN})
     set(target ottla_${name})
     add_library(${target} OBJECT)
     ottla_units(${target} ${ARG_UNPARSED_ARGUMENTS})
@@ -61,16 +70,11 @@ function(ottla_module name)
     endif()
     if(NOT ARG_EXCEPTIONS)
         set(precompiled ottla_pch)
-        if(ARG_SERVER)
-            set(precompiled ottla_server_pch)
-        elseif(ARG_PROTOCOL)
+        if(ARG_PROTOCOL)
             set(precompiled ottla_protocol_pch)
         endif()
         target_compile_options(${target} PRIVATE -fno-exceptions)
-        # GCC rejects a header that was precompiled at another level of optimization.
-        if(NOT (ARG_COLD AND OTTLA_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
-            target_precompile_headers(${target} REUSE_FROM ${precompiled})
-        endif()
+        ottla_reuse_precompiled(${target} ${precompiled} ${ARG_COLD})
     endif()
     if(NOT name MATCHES "^app")
         set_property(GLOBAL APPEND PROPERTY OTTLA_MODULES ${target})

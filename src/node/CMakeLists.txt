@@ -1,5 +1,5 @@
 # The folders from the ground up (tests/tidy/layers.py).
-ottla_module(node SERVER COLD
+ottla_module(node PROTOCOL COLD
     UNIT lifecycle/lifecycle.cc lifecycle/patience.cc quorum/cluster_search.cc quorum/listener_probe.cc
         quorum/other_controllers.cc quorum/quorum_link.cc quorum/quorum_member.cc quorum/quorum_setup.cc
         directories/incarnation_files.cc directories/log_directories.cc directories/node_storage.cc

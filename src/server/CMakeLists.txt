@@ -1,4 +1,4 @@
-ottla_module(server SERVER
+ottla_module(server PROTOCOL
     UNIT api_row.cc api_table.cc api_versions.cc authentication.cc charge.cc classify.cc client_bytes.cc
         client_quotas.cc common.cc connection.cc connection_apis.cc connection_memory.cc connection_move.cc
         connection_quota.cc context.cc controller_server.cc dispatch.cc end_offsets.cc fetch_planner.cc frontend.cc

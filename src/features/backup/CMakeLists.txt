@@ -1,1 +1,1 @@
-ottla_module(backup SERVER COLD UNIT backup.cc metadata_backup.cc ownership.cc partition_backup.cc)
+ottla_module(backup PROTOCOL COLD UNIT backup.cc metadata_backup.cc ownership.cc partition_backup.cc)

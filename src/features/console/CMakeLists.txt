@@ -1,4 +1,4 @@
-ottla_module(console SERVER COLD
+ottla_module(console PROTOCOL COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc logins.cc record_calls.cc
         change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
         schema_calls.cc traffic_history.cc)

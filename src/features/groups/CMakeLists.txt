@@ -1,7 +1,7 @@
 # What every offset commit runs, and every record that a coordinator loads.
-ottla_module(groups_offsets SERVER
+ottla_module(groups_offsets PROTOCOL
     UNIT group_records.cc groups_replay.cc offsets/group_offsets.cc offsets/groups_offsets.cc)
-ottla_module(groups SERVER COLD
+ottla_module(groups PROTOCOL COLD
     UNIT classic/classic_group.cc consumer/assignors.cc consumer/client_blobs.cc consumer/consumer_change.cc
         consumer/consumer_group.cc consumer/consumer_records.cc consumer/reconciliation.cc migration.cc
         cluster_facts.cc group_memory.cc rebalance_causes.cc

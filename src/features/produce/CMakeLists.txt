@@ -1,2 +1,2 @@
-ottla_module(produce SERVER
+ottla_module(produce PROTOCOL
     UNIT acknowledgements.cc apis.cc follower_pacing.cc produce.cc produce_handler.cc)

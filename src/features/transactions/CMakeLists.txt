@@ -1,4 +1,4 @@
-ottla_module(transactions SERVER
+ottla_module(transactions PROTOCOL
     UNIT handlers/apis.cc handlers/producer_ids.cc handlers/transaction_admin.cc producer_id_allocator.cc
         state/transaction.cc state/transactions_admin.cc transaction_calls.cc transaction_peers.cc
         state/transaction_rules.cc
