@@ -201,7 +201,7 @@ Decision<BrokerRegistrationResponse> Controller::register_broker(
         // not on the disk belonged to leader epochs that are over now (DESIGN 7.2).
         if (!known->fenced) decision.records.push_back(fenced_record(*known, kSet));
     }
-    if (!same && !faults_.restart_keeps_leader_epochs) {
+    if (!same && !faults_.planted("restart-keeps-leader-epochs")) {
         ElectionView leaving = view_of_leaving(id);
         leaving.unclean = known == nullptr || may_lack_records(*known, request);
         append_elections(leaving, decision.records);

@@ -134,7 +134,7 @@ void choose_leader(const ElectionView& view,
     const auto& pool = target.isr.empty() ? target.eligible : target.isr;
     const auto may_lead = [&](BrokerId one) { return view.may_lead(before, one); };
     const auto electable = [&](BrokerId one) {
-        return may_lead(one) && (holds(pool, one) || view.faults.elect_outside_isr);
+        return may_lead(one) && (holds(pool, one) || view.faults.planted("elect-outside-isr"));
     };
     const auto first = [&goal](const auto& may) {
         const auto found = std::ranges::find_if(goal.replicas, may);
@@ -243,7 +243,7 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     // A leader that is enough by itself commits without the other eligible ones.
     if (target.isr.size() >= needed) target.eligible.clear();
     if (elr) update_last_known(partition, target);
-    if (!view.faults.elect_outside_isr) check_target(view, partition, goal, target);
+    if (!view.faults.planted("elect-outside-isr")) check_target(view, partition, goal, target);
 
     protocol::PartitionChangeRecord record;
     record.partition_id = index.value();

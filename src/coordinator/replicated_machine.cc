@@ -184,7 +184,7 @@ Task<> ReplicatedMachine::append(Write write, Effects& more) {
             follow();
         }
     }
-    if (terms_.faults.tell_before_committed) {
+    if (terms_.faults.planted("tell-before-committed")) {
         for (Reply& reply : write.replies) answer(reply.ticket, std::move(reply.answer));
         if (write.id != 0) machine_.written(write.id, Status(), {moment(), more});
         co_return;

@@ -150,7 +150,7 @@ Task<Result<Reply>> RaftDriver::serve(Request request) {
         reply = raft_.end_epoch(now, std::get<EndEpochRequest>(request));
     }
     wake_.notify_all();
-    if (!options_.faults.vote_before_durable) CO_TRY_STATUS(co_await keep_promises());
+    if (!options_.faults.planted("vote-before-durable")) CO_TRY_STATUS(co_await keep_promises());
     const auto* const answer = std::get_if<VoteAnswer>(&reply);
     if (answer != nullptr && answer->granted) witness_vote(request);
     co_return reply;

@@ -171,12 +171,12 @@ bool Raft::has_lost_log() const {
 bool Raft::grants(const VoteRequest& request) const {
     if (has_lost_log() || (!may_found_ && request.log.end == Offset{0})) return false;
     const bool knows_enough =
-        request.log >= LogEnd{last_epoch(), log_end_} || faults_.vote_for_shorter_log;
+        request.log >= LogEnd{last_epoch(), log_end_} || faults_.planted("vote-for-shorter-log");
     if (request.pre_vote) {
         const bool is_content = is_leader() || (role_ == Role::follower && hears_leader_);
         return knows_enough && !is_content;
     }
-    const bool has_voted = state_.voted.id != kNoBroker && !faults_.vote_twice;
+    const bool has_voted = state_.voted.id != kNoBroker && !faults_.planted("vote-twice");
     if (has_voted) return is_same_voter(state_.voted, request.candidate);
     return knows_enough && state_.leader == kNoBroker;
 }

@@ -122,7 +122,7 @@ void Raft::say_goodbye() {
 void Raft::commit_by_majority() {
     const Offset common = followers_.majority_end(voters(), self_, durable_end_);
     const Offset end =
-        faults_.commit_without_majority ? durable_end_ : std::min(common, durable_end_);
+        faults_.planted("commit-without-majority") ? durable_end_ : std::min(common, durable_end_);
     if (end > epoch_start_) commit_to(end);
 }
 
@@ -142,7 +142,7 @@ void Raft::check_position(const LogEnd& replica, FetchAnswer& answer) const {
         answer.snapshot = snapshot_;
         return;
     }
-    if (faults_.ignore_metadata_divergence && replica.end <= log_end_) return;
+    if (faults_.planted("ignore-metadata-divergence") && replica.end <= log_end_) return;
     storage::EpochEnd known = epochs_.end_of(replica.epoch, log_end_);
     if (known.epoch == kNoLeaderEpoch) known = {last_epoch(), log_end_};
     if (known.epoch == replica.epoch && replica.end <= known.end) return;

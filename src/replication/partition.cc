@@ -30,7 +30,7 @@ Partition::Partition(Runtime& runtime,
 void Partition::apply(const Leadership& leadership, PartitionConfig config) {
     config_ = std::move(config);
     log_.configure(config_.log);
-    if (surroundings_.terms.faults.apply_min_isr_first && replicas_.is_leading()) lead();
+    if (surroundings_.terms.faults.planted("apply-min-isr-first") && replicas_.is_leading()) lead();
     const bool is_other =
         leadership.leader != leadership_.leader || leadership.epoch != leadership_.epoch;
     leadership_ = leadership;

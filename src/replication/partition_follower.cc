@@ -25,8 +25,8 @@ Task<> learn_start_later(Gate::Pass inside,
 }  // namespace
 
 bool Partition::may_fetch() const {
-    const bool is_synced =
-        log_.durable_end() == log_.log_end() || surroundings_.terms.faults.fetch_before_sync;
+    const bool is_synced = log_.durable_end() == log_.log_end() ||
+                           surroundings_.terms.faults.planted("fetch-before-sync");
     const bool catches_up = log_.log_end() < leaders_high_watermark_;
     return is_following() && !is_reshaping_ && !gate_.is_closed() && !log_.is_offline() &&
            (is_synced || catches_up) && unsynced_starts_ == 0;

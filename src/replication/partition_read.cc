@@ -129,7 +129,8 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         if (refused != ErrorCode::none) return {.error = refused};
     }
     FetchAnswer answer;
-    if (ask.last_fetched_epoch != kNoLeaderEpoch && !surroundings_.terms.faults.ignore_divergence) {
+    if (ask.last_fetched_epoch != kNoLeaderEpoch &&
+        !surroundings_.terms.faults.planted("ignore-divergence")) {
         const storage::EpochEnd known = log_.end_offset_for_epoch(ask.last_fetched_epoch);
         // Below the log's start nobody can say where the logs part.
         if (known.end == kNoOffset || ask.from < log_.log_start()) {

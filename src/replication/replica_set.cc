@@ -68,7 +68,8 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership,
     min_in_sync_ = min_in_sync;
     active_ = leadership.active;
     take_replicas(leadership, now);
-    CHECK(leadership.partition_epoch >= partition_epoch_ || terms_->faults.take_isr_from_response,
+    CHECK(leadership.partition_epoch >= partition_epoch_ ||
+              terms_->faults.planted("take-isr-from-response"),
           "metadata images arrive in order");
     if (leadership.partition_epoch <= partition_epoch_) return reconsider(now);
     eligible_ = leadership.eligible;
@@ -184,7 +185,7 @@ ReplicaSet::Effects ReplicaSet::responded(const IsrProposal& sent,
             if (response.partition_epoch <= partition_epoch_) {
                 return {.proposes = true, .needs_epoch_bump = true};
             }
-            if (terms_->faults.take_isr_from_response) {
+            if (terms_->faults.planted("take-isr-from-response")) {
                 take_isr(ids_of(sent), response.partition_epoch);
                 return reconsider(now);
             }
@@ -211,7 +212,7 @@ ReplicaSet::Effects ReplicaSet::refused(Instant now) {
     }
     renumber_refusals(followers_);
     refused_at_ = now;
-    if (has_uncertain_attempt_ && !terms_->faults.forget_uncertain_proposal) {
+    if (has_uncertain_attempt_ && !terms_->faults.planted("forget-uncertain-proposal")) {
         propose_current_isr();
         return {.proposes = true};
     }
@@ -289,7 +290,7 @@ bool ReplicaSet::propose_joining(Instant now) {
     std::vector<std::pair<uint32_t, BrokerId>> joining;
     for (const auto& [id, follower] : followers_) {
         const bool has_all = follower.end >= std::max(high_watermark_, epoch_start_) ||
-                             terms_->faults.join_isr_early;
+                             terms_->faults.planted("join-isr-early");
         const bool joins = has_all && !follower.is_silent && may_join(id, follower);
         if (joins && !is_in_sync(id)) joining.emplace_back(follower.refusals, id);
     }
@@ -329,11 +330,12 @@ void ReplicaSet::propose(const std::vector<BrokerId>& members) {
     for (const BrokerId id : members) {
         proposal.members.push_back({id, epoch_of(id)});
         if (is_in_sync(id)) continue;
-        CHECK(followers_.at(id).end >= high_watermark_ || terms_->faults.join_isr_early,
+        CHECK(followers_.at(id).end >= high_watermark_ || terms_->faults.planted("join-isr-early"),
               "a new member of the ISR has every committed record");
         joining_.push_back(id);
     }
-    if (terms_->faults.shrink_isr_unconfirmed && members.size() < isr_.size()) isr_ = members;
+    if (terms_->faults.planted("shrink-isr-unconfirmed") && members.size() < isr_.size())
+        isr_ = members;
 }
 
 /// Changes nothing but the partition epoch. The order is reversed because Apache Kafka's controller compares lists.
@@ -366,7 +368,8 @@ bool ReplicaSet::counts(BrokerId replica) const {
 }
 
 bool ReplicaSet::may_be_elected(BrokerId replica) const {
-    return counts(replica) || (holds(eligible_, replica) && !terms_->faults.apply_min_isr_first);
+    return counts(replica) ||
+           (holds(eligible_, replica) && !terms_->faults.planted("apply-min-isr-first"));
 }
 
 bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {

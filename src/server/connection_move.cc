@@ -33,7 +33,7 @@ Task<> Connection::try_to_move(ShardIndex target, std::vector<Buffer>& frames) {
     if (!is_idle() || !may_move()) co_return;
     std::unique_ptr<DetachedStream> stream = stream_->detach();
     if (!stream) co_return;
-    if (services_.faults.move_drops_request) frames.erase(frames.begin());
+    if (services_.faults.planted("move-drops-request")) frames.erase(frames.begin());
     protocol::FrameReader reader = std::exchange(frames_, protocol::FrameReader(0));
     moving_ = std::make_unique<MovingConnection>(MovingConnection{.target = target,
                                                                   .stream = std::move(stream),

@@ -23,7 +23,7 @@ void MetadataView::apply(metadata::ImagePtr image, metadata::EffectiveSettingsPt
         effective_ = std::move(effective);
         verifies_transactions_ =
             settings().flag(setting::kTransactionPartitionVerificationEnable) &&
-            !node_.faults.admit_unasked;
+            !node_.faults.planted("admit-unasked");
         for (SettingsWatcher* watcher : watchers_) watcher->settings_changed(settings());
     }
     access_.follow(*image_);

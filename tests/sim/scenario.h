@@ -34,8 +34,7 @@ struct Scenario {
     const char* name;
     const char* about;
     ScenarioOutcome (*run)(const ScenarioOptions& options);
-    std::span<const char* const> bugs;  ///< what --bug may name
-    bool only_by_name = false;          ///< too long for a run of all scenarios
+    bool only_by_name = false;  ///< too long for a run of all scenarios
 };
 
 /// All of them, in the order in which they run.

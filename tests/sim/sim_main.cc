@@ -10,7 +10,7 @@
 //   ottla_sim --scenario points --seed 3 --fault-at 218
 //                                    one of the faults that scenario strikes with in turn
 //   ottla_sim --seeds 500 --bug acknowledge-before-durable --must-fail
-//                                    a planted bug: succeeds when a seed has the violation of expected_violations.h,
+//                                    a planted bug: succeeds when a seed has the violation of planted_bugs.h,
 //                                    and holds without the bug
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "tests/sim/bugs.h"
-#include "tests/sim/expected_violations.h"
+#include "tests/sim/planted_bugs.h"
 #include "tests/sim/rare_branches.h"
 #include "tests/sim/scenario.h"
 
@@ -90,14 +90,12 @@ bool parse(int argc, char** argv, Arguments& arguments) {
         if (parse_flag(name, arguments)) continue;
         if (i + 1 >= argc || !parse_one(name, argv[++i], arguments)) return false;
     }
-    return true;
+    return arguments.first <= arguments.last;  // An empty range would pass.
 }
 
 bool has_bug(const Scenario& scenario, std::string_view bug) {
-    for (const char* name : scenario.bugs) {
-        if (bug == name) return true;
-    }
-    return false;
+    const PlantedBug* planted = find_bug(bug);
+    return planted != nullptr && std::ranges::count(planted->scenarios, scenario.name) != 0;
 }
 
 std::string replay_command(const Scenario& scenario, const Arguments& arguments, uint64_t seed) {
@@ -122,7 +120,7 @@ bool is_expected(const Scenario& scenario,
                  uint64_t seed,
                  std::string_view failure) {
     const auto is_named = [failure](std::string_view text) { return failure.contains(text); };
-    return std::ranges::any_of(expected_violations(arguments.bug), is_named) &&
+    return std::ranges::any_of(find_bug(arguments.bug)->violations, is_named) &&
            scenario.run({.seed = seed, .fault_at = arguments.fault_at}).failure.empty();
 }
 
@@ -194,12 +192,12 @@ int run(const Arguments& arguments) {
         return 2;
     }
     if (arguments.must_fail) {
-        const std::vector<std::string_view> expected = expected_violations(arguments.bug);
-        if (expected.empty()) {
-            fmt::print(stderr, "--must-fail needs a --bug of tests/sim/expected_violations.h\n");
+        const PlantedBug* bug = find_bug(arguments.bug);
+        if (bug == nullptr) {
+            fmt::print(stderr, "--must-fail needs a --bug of tests/sim/planted_bugs.h\n");
             return 2;
         }
-        fmt::print("expecting a violation with \"{}\"\n", fmt::join(expected, "\" or \""));
+        fmt::print("expecting a violation with \"{}\"\n", fmt::join(bug->violations, "\" or \""));
     }
     std::vector<const Scenario*> chosen;
     for (const Scenario& scenario : scenarios()) {
@@ -212,7 +210,9 @@ int run(const Arguments& arguments) {
     fmt::print(stderr, "no such scenario or bug; there are:\n");
     for (const Scenario& scenario : scenarios()) {
         fmt::print(stderr, "  {:<10} {}\n", scenario.name, scenario.about);
-        for (const char* bug : scenario.bugs) fmt::print(stderr, "    --bug {}\n", bug);
+        for (const PlantedBug& bug : kPlantedBugs) {
+            if (has_bug(scenario, bug.name)) fmt::print(stderr, "    --bug {}\n", bug.name);
+        }
     }
     return 2;
 }

@@ -59,7 +59,7 @@ Balancer::Balancer(const controller::Controller& controller, Instant now)
 void Balancer::observe(Instant now) {
     const metadata::MetadataImage& image = controller_.image();
     BalancerOptions options = BalancerOptions::from(controller_.settings(), image);
-    if (controller_.view().faults.repair_without_delay) options.repair_delay = {};
+    if (controller_.view().faults.planted("repair-without-delay")) options.repair_delay = {};
     if (options == options_ && brokers_.is_same(image.brokers)) return;
     is_stale_ = true;
     options_ = std::move(options);

@@ -161,7 +161,7 @@ bool ReplicaFetcher::accepts(const PartitionKey& key,
     std::optional<int32_t>& copied_at = followed_[key].copied_at_purge_count;
     const bool is_empty = log.log_end() == log.log_start() && !log.first_open_transaction();
     if (is_empty || from > log.log_end()) copied_at = purges.count;
-    if (node_.faults.ignore_purges) purges.is_intact = true;
+    if (node_.faults.planted("ignore-purges")) purges.is_intact = true;
     const Continuation continuation =
         check_continuation({log.log_start(), from, copied_at}, records.span(), purges);
     if (continuation.conflict.empty()) {

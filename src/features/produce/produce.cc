@@ -107,7 +107,7 @@ Produce::Produce(const Services& services,
       schemas_(schemas),
       acknowledgements_(services, replicas.isolation()),
       pacing_(services),
-      ignores_queued_(services.node.faults.overtake_queued_batch),
+      ignores_queued_(services.node.faults.planted("overtake-queued-batch")),
       late_appends_(runtime()),
       entering_appends_(runtime()) {
     frontend.add_apis(*this, server::produce_apis());

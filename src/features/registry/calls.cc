@@ -95,7 +95,7 @@ Task<Calls::Evaluation> Calls::read(const broker::RegistryCall& call, const Requ
         if (known.outcome.needs_later_stage())
             known = co_await evaluate(call, request, Stage::reader);
         if ((known.outcome.result && known.outcome.is_lasting) ||
-            services_.node.faults.read_stale_schemas)
+            services_.node.faults.planted("read-stale-schemas"))
             co_return known;
     }
     const Instant deadline = runtime_.now() + kReadTimeout;

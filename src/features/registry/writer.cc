@@ -150,7 +150,7 @@ Task<Status> Writer::append(const Snapshot& seen,
                             const std::vector<Buffer>& batches) {
     const TestFaults& faults = services_.node.faults;
     broker::StatePartition log(services_, seen.key);
-    Offset end = faults.append_schema_unfenced ? log.log_end() : seen.end;
+    Offset end = faults.planted("append-schema-unfenced") ? log.log_end() : seen.end;
     for (const Buffer& batch : batches) {
         co_await log.wait_for_room();
         Result<Offset> appended =
@@ -162,7 +162,7 @@ Task<Status> Writer::append(const Snapshot& seen,
                 appended.error().detail);
         end = log.log_end();
     }
-    if (faults.confirm_schema_early) co_return Status();
+    if (faults.planted("confirm-schema-early")) co_return Status();
     const Status committed =
         co_await log.wait_committed(epoch, end, runtime().now() + kCommitTimeout);
     if (!committed) co_return fail(ErrorCode::network_exception, committed.error().detail);

@@ -28,7 +28,7 @@ class KnownLogs {
 public:
     using Entry = std::shared_ptr<const CatalogueEntry>;
 
-    explicit KnownLogs(TestFaults faults = {}) : inherits_(faults.recreate_inherits) {}
+    explicit KnownLogs(TestFaults faults = {}) : inherits_(faults.planted("recreate-inherits")) {}
     void add(Catalogue catalogue);
     /// A catalogue cannot be read: nothing is known any more.
     void give_up();

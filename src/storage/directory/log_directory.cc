@@ -264,7 +264,7 @@ void LogDirectory::note_journals(const FoundJournals& found) {
 Task<Status> LogDirectory::finish_recovery() {
     if (recovery_ == nullptr) co_return Status();
     const Instant began = ports_.runtime.now();
-    const bool early = settings_.faults.drop_journals_before_sweep;
+    const bool early = settings_.faults.planted("drop-journals-before-sweep");
     if (!journals_.empty() && !early && !swept_) CO_TRY_STATUS(co_await recovery_->sync());
     swept_ = true;
     CO_TRY_STATUS(co_await remove_leftovers());

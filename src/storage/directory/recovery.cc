@@ -124,7 +124,8 @@ Task<Status> Recovery::first_pass(size_t index) {
             const Stand stand{chain.journal_id, group, ordinal++, is_settled};
             if (entry->kind == EntryKind::direct && !is_settled) {
                 CO_TRY(const bool torn, co_await is_torn(*entry, stand));
-                if (torn && !faults_.drop_pending_of_torn_write) torn_logs.insert(entry->instance);
+                if (torn && !faults_.planted("drop-pending-of-torn-write"))
+                    torn_logs.insert(entry->instance);
                 if (torn) continue;
             }
             CO_TRY_STATUS(note(*entry, stand));
@@ -135,7 +136,7 @@ Task<Status> Recovery::first_pass(size_t index) {
 
 Task<Result<bool>> Recovery::is_torn(const JournalEntry& entry, Stand stand) {
     Instance& log = logs_[entry.instance];
-    if (log.path.empty() || faults_.trust_torn_direct_write) co_return false;
+    if (log.path.empty() || faults_.planted("trust-torn-direct-write")) co_return false;
     auto verifying =
         verify_direct_write(files_, segment_path(log, entry.segment_base, kLogSuffix), entry);
     CO_TRY(const bool is_whole, co_await std::move(verifying));

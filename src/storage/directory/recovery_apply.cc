@@ -159,7 +159,7 @@ Task<Status> Recovery::flush_run(Instance& log) {
     CO_TRY_STATUS(co_await file.open());
     Chain wanted = std::exchange(log.run, {});
     if (!guarded_) CO_TRY_STATUS(co_await compare(file, log.run_position, wanted));
-    if (faults_.trust_bytes_in_cache) {
+    if (faults_.planted("trust-bytes-in-cache")) {
         CO_TRY(const bool equal, co_await has_already(file, log.run_position, wanted));
         if (equal) co_return Status();
     }

@@ -157,7 +157,7 @@ void ShardDirectory::entries_written(std::span<const GroupMark> marks) {
         LogInstance* log = logs_.find(mark.instance);
         if (log == nullptr) continue;
         const bool relaxed = log->state().config().durability == Durability::relaxed;
-        if (relaxed || context_.settings().faults.relax_whole_group)
+        if (relaxed || context_.settings().faults.planted("relax-whole-group"))
             log->state().advance_durable(mark.end);
     }
 }

@@ -35,7 +35,8 @@ CatalogueEntry catalogue_entry(const LogState& log) {
     for (const auto& segment : log.segments()) {
         entry.segments.push_back(segment->entry(segment == log.segments().back()));
         SegmentEntry& added = entry.segments.back();
-        if (log.directory().settings().faults.forget_reserved_tail) added.has_tail = false;
+        if (log.directory().settings().faults.planted("forget-reserved-tail"))
+            added.has_tail = false;
         inlined += added.offsets.size() + added.times.size() + added.transactions.size();
     }
     entry.epochs_changed = log.epochs().is_file_due();

@@ -94,7 +94,7 @@ Task<Status> Checkpointer::checkpoint(bool all) {
         if (through != forgotten_through_) catalogue_outdated_ = true;
         done = co_await sync_dirty();
         if (done && catalogue_outdated_) done = co_await write_catalogue();
-        const bool late = home_.settings().faults.count_flushes_during_sync;
+        const bool late = home_.settings().faults.planted("count-flushes-during-sync");
         if (done) journal.synced_through(late ? journal.effects_done_through() : through);
         if (done) forgotten_through_ = through;
     }
@@ -196,7 +196,7 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     const bool sweep = found.logs > home_.settings().sync_all_above;
     if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
     // A planted bug believes the sweep.
-    if (!sweep || !home_.settings().faults.believe_sync_all) {
+    if (!sweep || !home_.settings().faults.planted("believe-sync-all")) {
         const SyncBy by = sweep ? SyncBy::sweep : SyncBy::each;
         auto sync = [this, &instances, by](size_t i) { return sync_log(instances[i], by); };
         auto syncing = fan_out(runtime, instances.size(), kLogsAtOnce, sync);

@@ -60,13 +60,13 @@ bool DirectSegment::needs_maintenance() const {
 }
 
 bool DirectSegment::is_announced(const JournalGroup& group, uint64_t durable_file) const {
-    if (log_.directory().settings().faults.direct_write_unannounced) return true;
+    if (log_.directory().settings().faults.planted("direct-write-unannounced")) return true;
     return open_->announced_file == durable_file && open_->announced_group < group.sequence;
 }
 
 void DirectSegment::announce(uint64_t file) {
     if (!is_open() || log_.is_deleted() || open_->announced_file >= file) return;
-    if (log_.directory().settings().faults.direct_write_unannounced) return;
+    if (log_.directory().settings().faults.planted("direct-write-unannounced")) return;
     // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
     if (!log_.directory().journal().fits_reserve(0)) return;
     const JournalGroup& group = log_.add_entry(EntryKind::intent, log_.ends().end());
@@ -109,7 +109,7 @@ Task<Status> DirectSegment::open() {
         co_return Status();
     }
     if (!is_open() || open_->segment != segment) {
-        if (!directory.settings().faults.direct_write_before_name) {
+        if (!directory.settings().faults.planted("direct-write-before-name")) {
             Status named = co_await directory.files().sync_directory(log_.identity().path);
             if (named) named = co_await directory.files().sync_directory(directory.path());
             if (!named) co_return fail(ErrorCode::io_error, named.error().detail);
@@ -130,7 +130,7 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
     if (can_reserve_ && run.end > open_->segment->file().reserved_end()) {
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
-    const bool syncs = !log_.directory().settings().faults.journal_outruns_segment;
+    const bool syncs = !log_.directory().settings().faults.planted("journal-outruns-segment");
     const Status written =
         co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes), syncs);
     if (!file->is_direct()) log_.directory().found_no_direct();

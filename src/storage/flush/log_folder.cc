@@ -179,7 +179,7 @@ Task<Status> LogFolder::sync(SyncBy by) {
                          });
     names_changed_ = false;
     for (const auto& segment : log_.segments()) segment->file().set_names_changed(false);
-    if (log_.directory().settings().faults.free_journal_before_names) co_return Status();
+    if (log_.directory().settings().faults.planted("free-journal-before-names")) co_return Status();
     if (by == SyncBy::each && changed) {
         CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
     }
@@ -189,7 +189,7 @@ Task<Status> LogFolder::sync(SyncBy by) {
 Task<Status> LogFolder::sync_segments(SyncBy by) {
     // One that a truncation takes out of the list meanwhile has nothing left to sync.
     const SegmentList& segments = log_.segments();
-    const bool active_only = log_.directory().settings().faults.sync_active_segment_only;
+    const bool active_only = log_.directory().settings().faults.planted("sync-active-segment-only");
     for (size_t i = active_only ? segments.size() - 1 : 0; i < segments.size(); ++i) {
         const std::shared_ptr<Segment> segment = segments[i];
         if (!segment->is_dirty()) continue;

@@ -533,7 +533,7 @@ Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
     CO_TRY(File * file, co_await files_.file_for(group.file_sequence, group.sequence,
                                                  group.file_position + blocks.size()));
     auto done = co_await file->write(group.file_position, blocks, kSyncedWrite);
-    if (!done && settings_.faults.retry_failed_sync) done = co_await file->sync();
+    if (!done && settings_.faults.planted("retry-failed-sync")) done = co_await file->sync();
     CO_TRY_STATUS(done);
     co_return Status();
 }

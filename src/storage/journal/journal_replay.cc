@@ -168,7 +168,7 @@ Status order_groups(JournalChain& chain, TestFaults faults) {
     });
     const ReplayGroup newest = groups.back();
     std::vector<ReplayGroup> stale;
-    if (faults.replay_recycled_block) {
+    if (faults.planted("replay-recycled-block")) {
         for (const ReplayGroup& group : groups) {
             if (group.file == newest.file && group.position > newest.position) {
                 stale.push_back(group);
@@ -188,7 +188,7 @@ Status order_groups(JournalChain& chain, TestFaults faults) {
                 broken(chain, i, expected, "does not follow the previous group"));
         }
     }
-    if (faults.forget_last_journal_group) groups.pop_back();
+    if (faults.planted("forget-last-journal-group")) groups.pop_back();
     groups.insert(groups.end(), stale.begin(), stale.end());
     return {};
 }

@@ -105,7 +105,7 @@ std::optional<uint64_t> PendingWriter::allocate(size_t bytes) {
     const uint64_t position = bytes <= until_wrap ? end_ : end_ + until_wrap;
     const uint64_t needed_from = starts_.empty() ? position : starts_.front().position;
     if (position + bytes - needed_from > file_bytes_) return std::nullopt;
-    if (next_.offset == 0 && !settings_.faults.overwrite_pending_entries)
+    if (next_.offset == 0 && !settings_.faults.planted("overwrite-pending-entries"))
         starts_.push_back({next_.group, position});
     end_ = position + bytes;
     return position % file_bytes_;

@@ -232,7 +232,7 @@ Task<Result<CommittedSlice>> Log::read_committed(
         // truncation takes entries out of them.
         const uint64_t generation = log.state().segments().generation();
         const uint64_t cuts = log.state().segments().cuts();
-        if (log.directory().settings().faults.list_aborted_later) {
+        if (log.directory().settings().faults.planted("list-aborted-later")) {
             static_cast<void>(co_await log.directory().runtime().sleep_for(kPlantedDelay));
         }
         auto aborted = co_await aborted_transactions(from, records->next);

@@ -76,13 +76,15 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
     const bool passed = offset < log.ends().start() || !log.segments().holds(*place.segment);
     if (passed) co_return std::unexpected(passed_by_start(log, offset));
     log.cut(place);
-    const bool late_flush = log.directory().settings().faults.late_flush_undoes_truncation;
+    const bool late_flush =
+        log.directory().settings().faults.planted("late-flush-undoes-truncation");
     if (late_flush && log.flush().is_under_way() && place.segment->file().is_open()) {
         // The planted bug: the file is cut beside a write that is on its way, and not in the lane.
         log.effects().last().position = UINT64_MAX;
         CO_TRY_STATUS(co_await place.segment->file().truncate(place.position));
     }
-    const bool keeps_producers = log.directory().settings().faults.keep_producers_over_truncation;
+    const bool keeps_producers =
+        log.directory().settings().faults.planted("keep-producers-over-truncation");
     Status rebuilt;
     Offset start{0};
     do {

@@ -55,7 +55,7 @@ void LogMove::permit_swap() {
 }
 
 void LogMove::on_truncated(Offset end) {
-    if (to().directory().settings().faults.copy_ignores_truncation) return;
+    if (to().directory().settings().faults.planted("copy-ignores-truncation")) return;
     cut_ = std::min(cut_.value_or(end), end);
     changed_.notify_all();
 }
@@ -347,7 +347,7 @@ Task<Status> LogMove::finish_files(uint64_t moves) {
     }
     const Buffer text =
         Buffer::copy_of(move_count_text(own.directory().served().generation_id, moves));
-    if (!own.directory().settings().faults.forget_move_mark) {
+    if (!own.directory().settings().faults.planted("forget-move-mark")) {
         CO_TRY_STATUS(co_await files.put(own.state().path_of(kMovedFile), text));
         own.files().folder().note_unsynced(std::string(kMovedFile));
     }

@@ -107,7 +107,7 @@ void ColdRead::report_unreadable(const Error& why) const {
 
 bool ColdRead::is_current(const VerifiedRange& range) const {
     return range.generation == log_.view.generation() ||
-           log_.directory.settings().faults.keep_verified_range;
+           log_.directory.settings().faults.planted("keep-verified-range");
 }
 
 const VerifiedRange* ColdRead::find_reusable_range() {

@@ -34,7 +34,7 @@ struct ReadCache::Piece {
     }
     [[nodiscard]] bool is_valid(const ReadContext& log) const {
         return !batches.empty() && (generation == log.view.generation() ||
-                                    log.directory.settings().faults.serve_stale_piece);
+                                    log.directory.settings().faults.planted("serve-stale-piece"));
     }
     [[nodiscard]] size_t cost() const {
         return std::max(batches.block()->capacity(), kMinPieceCost);

@@ -78,7 +78,8 @@ bool ProducerState::Window::operator==(const Window& other) const {
 }
 
 Result<std::optional<DuplicateBatch>> ProducerState::check(const ProducerBatch& batch) const {
-    if (batch.producer == kNoProducer || faults_.accept_out_of_sequence) return std::nullopt;
+    if (batch.producer == kNoProducer || faults_.planted("accept-out-of-sequence"))
+        return std::nullopt;
     const auto found = producers_.find(batch.producer);
     if (found == producers_.end()) return check_first(batch);
     const Producer& producer = found->second;

@@ -141,7 +141,7 @@ void FlushState::begin(const FlushRun& run) {
 
 uint64_t FlushState::finish(const FlushRun& run) {
     const uint64_t end = *std::exchange(under_way_end_, std::nullopt);
-    const uint64_t whole = faults_.count_unwritten_rest ? run.behind : run.whole;
+    const uint64_t whole = faults_.planted("count-unwritten-rest") ? run.behind : run.whole;
     const uint64_t counted = std::min({end, tail_.end(), whole});
     if (counted > run.first) {
         next_ = counted;
@@ -174,11 +174,11 @@ std::vector<TailBatch> FlushState::truncate(Offset boundary) {
         if (tail_.end() - 1 >= next_) unwritten.push_back(tail_.back());
         tail_.pop_back();
     }
-    if (!faults_.late_flush_undoes_truncation && under_way_end_) {
+    if (!faults_.planted("late-flush-undoes-truncation") && under_way_end_) {
         under_way_end_ = std::min(*under_way_end_, tail_.end());
     }
     const bool part_is_cut = next_ >= tail_.end();
-    if (part_is_cut && !faults_.keep_part_over_truncation) written_part_ = 0;
+    if (part_is_cut && !faults_.planted("keep-part-over-truncation")) written_part_ = 0;
     next_ = std::min(next_, tail_.end());
     return unwritten;
 }

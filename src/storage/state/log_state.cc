@@ -185,7 +185,7 @@ void LogState::release_head() {
     effect.kind = FileEffect::Kind::remove_head;
     // As the segments are now: a truncation or roll that follows may not be durable when this entry is.
     effect.offset = log_.segments[log_.segments.index_of(log_.ends.start())]->base();
-    if (!directory_.settings().faults.forget_log_start) {
+    if (!directory_.settings().faults.planted("forget-log-start")) {
         JournalGroup& group = journal_.add_starts(log_.ends.log_start(), log_.ends.start());
         journal_.mark(group, log_.ends.end());
         effect.group = &group;
@@ -292,7 +292,8 @@ AppendResult LogState::store(const AppendRequest& request,
     log_.ends.extend(last + 1);
     journal_.mark(*place.group, log_.ends.end(), stored.size());
     directory_.journal().note_append(*place.group, stored.size(), config_.durability);
-    if (directory_.settings().faults.acknowledge_before_durable) advance_durable(log_.ends.end());
+    if (directory_.settings().faults.planted("acknowledge-before-durable"))
+        advance_durable(log_.ends.end());
     return AppendResult{AppendResult::Verdict::appended, base, last, stored.max_timestamp()};
 }
 

@@ -19,7 +19,7 @@ std::vector<Offset> ProducerSnapshots::truncate(Offset boundary) {
     state_outdated_ = true;
     planned_ = kNoOffset;
     std::vector<Offset> gone;
-    if (faults_.keep_snapshots_over_truncation) return gone;
+    if (faults_.planted("keep-snapshots-over-truncation")) return gone;
     while (!offsets_.empty() && offsets_.back() > boundary) {
         gone.push_back(offsets_.back());
         offsets_.pop_back();

@@ -34,7 +34,7 @@ public:
     /// One more, or another one of that offset.
     void add(Offset offset) {
         if (has(offset)) return;
-        CHECK(newest() <= offset || faults_.keep_snapshots_over_truncation,
+        CHECK(newest() <= offset || faults_.planted("keep-snapshots-over-truncation"),
               "snapshots come in order");
         offsets_.push_back(offset);
     }

@@ -284,7 +284,7 @@ Task<Result<bool>> Cleaning::try_keep(size_t index) {
             CO_TRY_STATUS(trial.filter(cursor.batch(), filtered));
             if (compares && as_text(filtered.span()) != as_text(cursor.batch().bytes()))
                 co_return false;
-            compares = !directory_.settings().faults.keep_segment_unchecked;
+            compares = !directory_.settings().faults.planted("keep-segment-unchecked");
             if (ends_step(cursor.batch())) CO_TRY_STATUS(co_await give_way(0));
         }
     }
@@ -314,7 +314,7 @@ Task<Status> Cleaning::rewrite(SegmentGroup group) {
         auto made = co_await fresh->file().open(true);
         if (!made) written = std::unexpected(made.error());
         if (written) written = co_await fresh->write_indexes();
-        const bool synced_first = !directory_.settings().faults.swap_before_sync;
+        const bool synced_first = !directory_.settings().faults.planted("swap-before-sync");
         if (written && synced_first) written = co_await fresh->sync();
         if (written)
             written = co_await directory_.files().sync_directory(log_.state().identity().path);

@@ -228,7 +228,7 @@ bool ClusterModel::follow(const Step& step, State& state) {
 void ClusterModel::apply_metadata(int32_t id, State& state) {
     BrokerState& broker = state.broker(id);
     const ImageId image = state.image;
-    if (faults_.apply_min_isr_first && broker.leader != 0) {
+    if (faults_.planted("apply-min-isr-first") && broker.leader != 0) {
         give(id, {Input::metadata, broker.view, 0, images_[image].min_isr}, state);
     }
     broker.view = equivalent_view(image, id);

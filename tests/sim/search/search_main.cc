@@ -2,7 +2,7 @@
 // ottla_search [--faults N] [--bug NAME]
 //
 // Visits every state of tests/sim/search/cluster_model.h within the scopes below, breadth first, and prints the shortest run
-// that breaks an invariant. With a planted bug (tests/sim/bugs.h) it succeeds only if it finds such a run. --faults N
+// that breaks an invariant. With a planted bug (../planted_bugs.h) it succeeds only if it finds such a run. --faults N
 // replaces the scopes with one: any N faults and two records. Each fault multiplies time and memory by about 200.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,6 +14,7 @@
 
 #include "base/numbers.h"
 #include "tests/sim/bugs.h"
+#include "tests/sim/planted_bugs.h"
 #include "tests/sim/search/cluster_model.h"
 
 namespace ottla::search {
@@ -123,7 +124,7 @@ int run(std::span<char*> arguments) {
         const std::string_view name = arguments[i];
         if (name == "--faults") faults = whole_number<int32_t>(arguments[i + 1]);
         if (name == "--bug") bug = arguments[i + 1];
-        is_valid = name == "--faults" || name == "--bug";
+        is_valid = name == "--faults" || (name == "--bug" && sim::find_bug(bug) != nullptr);
     }
     if (!is_valid || !faults || *faults < 0 || *faults > kMaxFaults) {
         fmt::print(stderr, "usage: ottla_search [--faults 1..{}] [--bug NAME]\n", kMaxFaults);

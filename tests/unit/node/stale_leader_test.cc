@@ -97,7 +97,7 @@ TEST_F(StaleLeader, NorUnderAControllerThatIgnoresAnUnchangedIsr) {
 
 #ifdef OTTLA_PLANTED_BUGS
 TEST_F(StaleLeader, TheLateRequestIsAcceptedIfTheLeaderForgetsIt) {
-    faults_.forget_uncertain_proposal = true;
+    faults_.bug = "forget-uncertain-proposal";
     begin({kLeader, kFollower}, "1");
     send_late_request();
     EXPECT_TRUE(has_joined_) << "else the tests above show nothing";
@@ -130,7 +130,7 @@ TEST_F(StaleMinIsr, ALeaderCommitsNothingAloneByTheOldMinIsr) {
 
 #ifdef OTTLA_PLANTED_BUGS
 TEST_F(StaleMinIsr, ItDoesIfItTakesTheIsrFromTheResponse) {
-    faults_.take_isr_from_response = true;
+    faults_.bug = "take-isr-from-response";
     EXPECT_EQ(write_after_min_isr_was_raised(), 0) << "else the test above shows nothing";
 }
 #endif

@@ -55,7 +55,7 @@ Uuid id_of(const ClusterFacts& cluster, const std::string& name) {
 }  // namespace
 
 CommitRule Groups::commit_rule(const Committer& who, int16_t version) const {
-    if (settings_.faults.commit_old_generation) return {};
+    if (settings_.faults.planted("commit-old-generation")) return {};
     return type_of(who.group).check_commit(who, version);
 }
 

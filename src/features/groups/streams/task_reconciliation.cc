@@ -27,10 +27,11 @@ bool is_free_for(const StreamsGroup& group,
         if (at->second == member) continue;
         const StreamsMember& other = group.members.at(at->second);
         const std::string& process = group.members.at(member).info.process_id;
-        if (other.info.process_id == process && !faults.ignore_task_process) return false;
+        if (other.info.process_id == process && !faults.planted("ignore-task-process"))
+            return false;
         const bool are_both_active =
             role == TaskRole::active && other.current.active_since.contains(task);
-        if (are_both_active && !faults.assign_unreleased_task) return false;
+        if (are_both_active && !faults.planted("assign-unreleased-task")) return false;
     }
     return true;
 }

@@ -165,7 +165,7 @@ Task<> SharePartition::write_dead_letters() {
             counters_.dead_letters += std::ssize(records);
         } else if (const ErrorCode code = written.error().code;
                    code == ErrorCode::invalid_config || code == ErrorCode::invalid_record ||
-                   services_.shard.node.faults.drop_dead_letter) {
+                   services_.shard.node.faults.planted("drop-dead-letter")) {
             if (code == ErrorCode::invalid_record) records.resize(1);
             services_.dropped_dead_letters.add(records.size());
             warn(fmt::format(

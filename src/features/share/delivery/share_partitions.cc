@@ -144,7 +144,7 @@ Task<Status> SharePartitions::acknowledge(ShardWork& work) {
         }
         if (partition && one->is_forgotten) partition->detach(*work.member, /*releases=*/false);
     }
-    if (services_.shard.node.faults.confirm_share_ack_early) writes.clear();
+    if (services_.shard.node.faults.planted("confirm-share-ack-early")) writes.clear();
     for (const PendingWrite& write : writes) {
         write.work->acknowledged = co_await write.partition->wait_stored(
             write.version, *work.arrived + kAcknowledgeTimeout);

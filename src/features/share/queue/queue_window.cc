@@ -88,7 +88,7 @@ void QueueWindow::make_available(Item& item) {
     if (entry.record.deliver_at > wall_) return link(item, Place::delay);
     const uint64_t key = entry.record.key_hash;
     const bool is_first = key == 0 || keys_.lower_bound({key, Offset{0}})->second == offset;
-    link(item, is_first || faults_.ignore_key_order ? Place::ready : Place::key);
+    link(item, is_first || faults_.planted("ignore-key-order") ? Place::ready : Place::key);
 }
 
 Instant QueueWindow::retry_time(int16_t deliveries) const {
@@ -219,7 +219,7 @@ void QueueWindow::add(Offset offset, const QueuedRecord& record) {
         entry.was_rejected = entry.deliveries < options_.delivery_limit;
         return link(item, Place::archiving);
     }
-    if (faults_.deliver_before_due) entry.record.deliver_at = WallTime{0};
+    if (faults_.planted("deliver-before-due")) entry.record.deliver_at = WallTime{0};
     if (entry.record.key_hash != 0) keys_.emplace(record.key_hash, offset);
     entry.until = retry_time(entry.deliveries);
     make_available(item);

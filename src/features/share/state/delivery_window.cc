@@ -16,7 +16,7 @@ DeliveryWindow::DeliveryWindow(const StoredState& stored,
     : counters_(counters), faults_(faults), start_(stored.start), end_(stored.start) {
     CHECK(start_ >= Offset{0}, "the start offset is resolved");
     const RecordState hole =
-        faults_.skip_share_state_holes ? RecordState::archived : RecordState::available;
+        faults_.planted("skip-share-state-holes") ? RecordState::archived : RecordState::available;
     for (const StateRange& range : combine_ranges(stored.ranges, start_)) {
         extend(range.first, {.state = hole});
         const bool is_archiving = range.state == RecordState::archiving;
@@ -256,7 +256,7 @@ Status DeliveryWindow::acknowledge(Holder holder, std::span<const AckRange> rang
 void DeliveryWindow::release_all(Holder holder) {
     for (auto& [end, run] : runs_) {
         if (run.delivery.state != RecordState::acquired) continue;
-        if (run.delivery.holder != holder && !faults_.release_other_members) continue;
+        if (run.delivery.holder != holder && !faults_.planted("release-other-members")) continue;
         counters_.released += end - run.first;
         release(run.delivery);
     }
@@ -268,7 +268,7 @@ void DeliveryWindow::advance(Instant now, WallTime /*wall*/) {
     for (auto& [end, run] : runs_) {
         if (run.delivery.state != RecordState::acquired || now < run.delivery.lock_end) continue;
         counters_.expired_locks += end - run.first;
-        if (faults_.ignore_delivery_limit) {
+        if (faults_.planted("ignore-delivery-limit")) {
             change(run.delivery, RecordState::available);
         } else {
             release(run.delivery);

@@ -103,7 +103,8 @@ Task<Result<RemoteBatches>> RemoteReader::read_piece(RemoteSourcePtr source,
     rules.limit = source->segment().end;
     rules.room = source->segment().size - place.position;
     rules.epochs = &source->epochs();
-    if (context_.services.node.faults.serve_unchecked_object) rules.crc_checked = SIZE_MAX;
+    if (context_.services.node.faults.planted("serve-unchecked-object"))
+        rules.crc_checked = SIZE_MAX;
     size_t needed = std::min<uint64_t>(kBatchHeaderBytes, rules.room);
     while (true) {
         CO_TRY(RangeCache::Bytes held,
@@ -222,7 +223,8 @@ Task<Result<std::vector<storage::AbortedTransaction>>> RemoteReader::aborted_tra
         // Segments are deleted from the front, so no later one is missing while this one is there.
         CO_TRY(const RemoteSegment* const first, segment_at(*partition, from));
         const RemoteSegment* const segment = context_.metadata.of(key).with_aborts_after(visited);
-        if (context_.services.node.faults.ignore_later_remote_aborts && segment != first) break;
+        if (context_.services.node.faults.planted("ignore-later-remote-aborts") && segment != first)
+            break;
         if (segment == nullptr) {
             const Gate::Pass inside = partition->enter();
             const auto local = co_await partition->log().aborted_transactions(from, to);

@@ -63,7 +63,7 @@ RemotePart remote_part_of(const ReplicaState& replica) {
 Offset replaceable_end(const ReplicaState& replica) {
     Offset end = replica.remote.covered_end(replica.local_start,
                                             {replica.epochs, replica.log.high_watermark});
-    if (replica.faults.drop_before_copy_finished && !replica.remote.segments().empty())
+    if (replica.faults.planted("drop-before-copy-finished") && !replica.remote.segments().empty())
         end = std::max(end, std::min(replica.remote.segments().rbegin()->second.end,
                                      replica.log.high_watermark));
     return end;

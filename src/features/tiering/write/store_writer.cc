@@ -164,7 +164,7 @@ Task<Status> StoreWriter::store_segment(OpenCopies& copies, storage::ClosedSegme
     const Runtime& runtime = context_.runtime;
     SegmentBody body(context_, copies, local);
     const Status put = co_await store.put(keys.log, body, store_deadline(runtime, local.bytes));
-    if (!put && !(context_.services.node.faults.trust_timed_out_upload &&
+    if (!put && !(context_.services.node.faults.planted("trust-timed-out-upload") &&
                   put.error().code == ErrorCode::request_timed_out))
         co_return put;
     CO_TRY_STATUS(co_await store.put_bytes(keys.indexes, objects.indexes,

@@ -186,7 +186,7 @@ bool starts_after_a_lone_direct_write(TestFaults faults) {
 TEST(DirectWrite, AWriteWhoseGroupIsMissingIsCutBecauseItWasAnnounced) {
     EXPECT_TRUE(starts_after_a_lone_direct_write({}));
 #ifdef OTTLA_PLANTED_BUGS
-    EXPECT_FALSE(starts_after_a_lone_direct_write({.direct_write_unannounced = true}));
+    EXPECT_FALSE(starts_after_a_lone_direct_write({.bug = "direct-write-unannounced"}));
 #endif
 }
 

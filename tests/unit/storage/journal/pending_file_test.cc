@@ -94,8 +94,8 @@ int losses_in_kills(TestFaults faults) {
 TEST(PendingFile, AKillLosesNothingWhereverTheCommitsAre) {
     EXPECT_EQ(losses_in_kills({}), 0);
 #ifdef OTTLA_PLANTED_BUGS
-    EXPECT_GT(losses_in_kills({.overwrite_pending_entries = true}), 0);
-    EXPECT_GT(losses_in_kills({.drop_pending_of_torn_write = true}), 0);
+    EXPECT_GT(losses_in_kills({.bug = "overwrite-pending-entries"}), 0);
+    EXPECT_GT(losses_in_kills({.bug = "drop-pending-of-torn-write"}), 0);
 #endif
 }
 

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every planted bug (ottla/test_faults.h), by the name that --bug takes. Only the main files of the simulator and of the
+// search include this. tests/tidy checks that the names are those of the code.
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+namespace ottla::sim {
+
+struct PlantedBug {
+    std::string_view name;
+    /// The scenarios in which it can show. A bug without any has a unit test.
+    std::vector<std::string_view> scenarios;
+    /// --must-fail expects one of these in the message of the violation.
+    std::vector<std::string_view> violations;
+};
+
+inline constexpr std::string_view kCommittedRecordLost = "are committed (invariant 3)";
+inline constexpr std::string_view kFileCorrupt = "damage was reported, but none was planted";
+inline constexpr std::string_view kWrongAfterRestart = "after a start: found";
+
+inline const std::vector<PlantedBug> kPlantedBugs = {
+    // The sequence check of idempotent producers says yes.
+    {"accept-out-of-sequence",
+     {"storage", "points", "cluster", "quorum"},
+     {"(invariant 4)", "was sent again"}},
+    // durable_end moves at append, not after the sync.
+    {"acknowledge-before-durable",
+     {"storage", "points", "cluster", "quorum", "quorum-groups", "groups"},
+     {"is behind log end", kCommittedRecordLost}},
+    // A partition takes the records of a transaction that its coordinator does not know about.
+    {"admit-unasked",
+     {"quorum-transactions", "transactions", "transaction-points"},
+     {"is read as committed"}},
+    // The schema registry appends a change although the log has records that its decision did not see.
+    {"append-schema-unfenced", {"quorum-registry"}, {"(invariant 13)"}},
+    // A leader applies min.insync.replicas before the leadership of the same image, and ignores the ELR.
+    {"apply-min-isr-first", {"quorum"}, {kCommittedRecordLost}},
+    // A streams group gives a member an active task that its previous owner has not revoked.
+    {"assign-unreleased-task", {"quorum-streams"}, {"is active twice"}},
+    // After one sweep over all logs no file is asked whether its bytes arrived.
+    {"believe-sync-all", {"storage", "points"}, {kFileCorrupt}},
+    // An offset commit counts whatever generation the member is in.
+    {"commit-old-generation",
+     {"quorum-groups", "quorum-streams", "groups"},
+     {"and now the group has read", "is active twice"}},
+    // The quorum's leader commits what is durable on its own disk.
+    {"commit-without-majority", {"quorum"}, {"another committed batch"}},
+    // The schema registry responds to a change before its records are committed.
+    {"confirm-schema-early", {"quorum-registry"}, {"(invariant 13)"}},
+    // A share acknowledgement gets its response before the share coordinator has stored it.
+    {"confirm-share-ack-early", {"quorum-share"}, {"after its acknowledgement"}},
+    // A copy on its way to another directory keeps what a truncation took from the log.
+    {"copy-ignores-truncation", {"storage", "points"}, {"read another batch"}},
+    // A checkpoint counts what was flushed while it synced.
+    {"count-flushes-during-sync", {"storage", "points"}, {kFileCorrupt}},
+    // A flush that ends within a batch, where its blocks do, counts all of that batch.
+    {"count-unwritten-rest", {"storage", "points"}, {kFileCorrupt}},
+    // A share partition delivers a delayed record before its time.
+    {"deliver-before-due", {"quorum-queue"}, {"before its time"}},
+    // A segment takes direct writes before its name is durable.
+    {"direct-write-before-name", {"storage", "points"}, {kFileCorrupt}},
+    // A segment takes direct writes although the journal has not announced them.
+    {"direct-write-unannounced", {}, {}},
+    // A replica deletes a local segment whose copy to the remote store has started, but not finished.
+    {"drop-before-copy-finished", {"quorum-tiering"}, {"nor in a finished remote segment"}},
+    // A record is archived although its dead letter could not be written.
+    {"drop-dead-letter", {"quorum-share"}, {"has no dead letter"}},
+    // A start lets go of the journals before what it replayed is synced.
+    {"drop-journals-before-sweep", {"storage", "points"}, {kFileCorrupt}},
+    // Replay drops a torn direct write although the pending file has its batches.
+    {"drop-pending-of-torn-write", {}, {}},
+    // The controller elects any live replica, in sync or not.
+    {"elect-outside-isr", {"quorum"}, {kCommittedRecordLost}},
+    // A follower fetches from its log end, which acknowledges records that it has not synced.
+    {"fetch-before-sync", {"quorum"}, {kCommittedRecordLost}},
+    // Replay stops one group early.
+    {"forget-last-journal-group",
+     {"storage", "points", "cluster"},
+     {"records are missing", kCommittedRecordLost}},
+    // The start of a log moves without a journal entry.
+    {"forget-log-start", {"storage", "points"}, {kWrongAfterRestart}},
+    // Nothing says about a log that has moved that it is younger than what it was.
+    {"forget-move-mark", {"storage", "points"}, {"after an interrupted move"}},
+    // A catalogue does not say which files have reserved room behind their batches.
+    {"forget-reserved-tail", {"storage", "points"}, {"left reserved room"}},
+    // A refused AlterPartition request clears its proposal, although an earlier attempt may still arrive.
+    {"forget-uncertain-proposal", {"quorum"}, {kCommittedRecordLost}},
+    // A checkpoint syncs files, not their names, before the journal forgets.
+    {"free-journal-before-names", {"storage", "points"}, {kFileCorrupt}},
+    // A record whose lock expires becomes available whatever its delivery count.
+    {"ignore-delivery-limit", {"quorum-share"}, {"has the delivery count"}},
+    // A leader does not compare the epoch of a follower's last record with its own.
+    {"ignore-divergence", {"quorum"}, {kCommittedRecordLost}},
+    // A share partition delivers a record while an earlier one of its key is not finished.
+    {"ignore-key-order", {"quorum-queue"}, {"a later record of its key"}},
+    // A read_committed fetch looks for aborted transactions only in the remote segment that it reads.
+    {"ignore-later-remote-aborts", {"quorum-tiering"}, {"is read as committed"}},
+    // The quorum's leader does not compare the epoch of a follower's last record with its own.
+    {"ignore-metadata-divergence", {"quorum"}, {"another committed batch"}},
+    // A follower keeps its log although the leader has purged tombstones and markers that it never got.
+    {"ignore-purges", {"quorum-expiry"}, {"(invariant 11)"}},
+    // A streams group gives a member a task that another member of its process still holds.
+    {"ignore-task-process", {"quorum-streams"}, {"twice in one process"}},
+    // A follower joins the ISR before it has reached the high watermark.
+    {"join-isr-early", {"quorum"}, {kCommittedRecordLost}},
+    // A group counts as durable when its journal entry is, before its direct writes are synced.
+    {"journal-outruns-segment", {"storage", "points"}, {kFileCorrupt}},
+    // A truncation takes a batch of which a part is written; the next one is written from there on.
+    {"keep-part-over-truncation", {"storage", "points"}, {kFileCorrupt}},
+    // A truncation leaves producers and open transactions as they were.
+    {"keep-producers-over-truncation", {"storage", "points"}, {"OUT_OF_ORDER_SEQUENCE_NUMBER"}},
+    // The cleaner keeps a segment as it is if its first batch loses nothing.
+    {"keep-segment-unchecked", {"storage", "points"}, {"the compacted part repeats a key"}},
+    // A truncation leaves snapshots of producer state that describe what it cut.
+    {"keep-snapshots-over-truncation", {"storage", "points"}, {"the last stable offset is"}},
+    // A range that was verified stays verified when its segment is truncated or replaced.
+    {"keep-verified-range", {"storage", "points"}, {"read no whole batches"}},
+    // A flush that began before a truncation still lands.
+    {"late-flush-undoes-truncation", {"storage", "points"}, {kFileCorrupt}},
+    // A read_committed reader's list of aborted transactions is made some time after its records.
+    {"list-aborted-later", {"storage", "points"}, {"says the index"}},
+    // A connection that moves to another shard loses the first request that it had already read.
+    {"move-drops-request", {"cluster"}, {"unexpected correlation id"}},
+    // A batch enters the journal while an earlier one of its client waits for admission.
+    {"overtake-queued-batch", {"cluster"}, {"OUT_OF_ORDER_SEQUENCE_NUMBER"}},
+    // The pending file reuses the place of entries that are not committed yet.
+    {"overwrite-pending-entries", {"storage", "points"}, {kWrongAfterRestart}},
+    // The schema registry responds from its own copy without catching up with the leader.
+    {"read-stale-schemas", {"quorum-registry"}, {"(invariant 13)"}},
+    // What a checkpoint said about a deleted log is taken for the new one of its name.
+    {"recreate-inherits", {"storage", "points"}, {kWrongAfterRestart}},
+    // A group that is written is acknowledged for every log that is in it with a relaxed one.
+    {"relax-whole-group", {"storage", "points"}, {kWrongAfterRestart}},
+    // The end of a share session releases the records of all members.
+    {"release-other-members", {"quorum-share"}, {"held by two members"}},
+    // The balancer replaces the replicas of a fenced broker without waiting for its return.
+    {"repair-without-delay", {"quorum-balancer"}, {"before the repair delay"}},
+    // Replay takes a group that an older file left behind.
+    {"replay-recycled-block", {"storage", "points"}, {"records are missing"}},
+    // A broker that registers again keeps what it led, in the same leader epochs.
+    {"restart-keeps-leader-epochs", {"quorum"}, {"(invariant 2)"}},
+    // A journal sync that failed is tried again, and believed.
+    {"retry-failed-sync",
+     {"storage", "points"},
+     {kWrongAfterRestart, "is corrupt or missing, although the later group"}},
+    // The read cache serves records that it read before their segment was truncated or replaced.
+    {"serve-stale-piece", {"storage", "points"}, {"read another batch"}},
+    // Batches from the remote store are served without a check.
+    {"serve-unchecked-object", {"quorum-tiering"}, {"damaged bytes were served"}},
+    // A leader acts on a smaller ISR before the controller has committed it.
+    {"shrink-isr-unconfirmed", {"quorum"}, {kCommittedRecordLost}},
+    // A share partition takes the holes between its stored ranges for finished records.
+    {"skip-share-state-holes", {"quorum-share"}, {"has no dead letter"}},
+    // A cleaned segment takes the place of older ones before it is synced.
+    {"swap-before-sync", {"storage", "points"}, {kFileCorrupt}},
+    // A checkpoint leaves out the segments that a roll closed.
+    {"sync-active-segment-only", {"storage", "points"}, {kFileCorrupt}},
+    // A leader takes its ISR from the AlterPartition response, ahead of the metadata.
+    {"take-isr-from-response", {"quorum"}, {kCommittedRecordLost}},
+    // A coordinator answers when its records are in the log, not when they are committed.
+    {"tell-before-committed",
+     {"quorum-groups", "quorum-share", "groups"},
+     {"after its acknowledgement", "and now the group has read"}},
+    // Replay leaves bytes alone that are there already, though only in the page cache.
+    {"trust-bytes-in-cache", {"storage", "points"}, {kFileCorrupt}},
+    // An upload that timed out counts as finished.
+    {"trust-timed-out-upload", {"quorum-tiering"}, {"nor in a finished remote segment"}},
+    // Replay does not verify the direct writes of the newest journal group.
+    {"trust-torn-direct-write", {"storage", "points"}, {kFileCorrupt}},
+    // Unclean elections are enabled (kWrongSettings in bugs.h).
+    {"unclean-elections", {"quorum"}, {kCommittedRecordLost}},
+    // A vote is answered before `quorum-state` has it.
+    {"vote-before-durable", {"quorum"}, {"would make it forget"}},
+    // A voter votes for a candidate whose metadata log has less than its own.
+    {"vote-for-shorter-log", {"quorum"}, {"another committed batch"}},
+    // A voter that has voted in an epoch votes for a second candidate too.
+    {"vote-twice", {"quorum"}, {"would make it forget"}},
+};
+
+inline const PlantedBug* find_bug(std::string_view name) {
+    const auto found = std::ranges::find(kPlantedBugs, name, &PlantedBug::name);
+    return found == kPlantedBugs.end() ? nullptr : &*found;
+}
+
+}  // namespace ottla::sim
