@@ -29,8 +29,10 @@ foreach(folder ${units} sim sim/search fuzz tidy integration released suites/cli
     endif()
 endforeach()
 
-add_test(NAME run_all COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/support/run_all_test.py)
-set_tests_properties(run_all PROPERTIES LABELS unit)
+foreach(name run_all run_changed dev)
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/support/${name}_test.py)
+    set_tests_properties(${name} PROPERTIES LABELS unit)
+endforeach()
 
 # In parts, so that they use every core. Under the sanitizers they take 11 CPU-minutes together.
 foreach(part RANGE 3)

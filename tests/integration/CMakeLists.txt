@@ -1,20 +1,20 @@
 # Real clients against the real binary; Debian packages only (kcat, python3).
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-if(OTTLA_HARDENING AND OTTLA_USER_FLAGS MATCHES " -O[^0]" AND NOT OTTLA_SANITIZE)
-    set(hardening hardening)
+file(GLOB names RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *_test.py)
+list(TRANSFORM names REPLACE "_test.py$" "")
+if(NOT OTTLA_HARDENING OR NOT OTTLA_USER_FLAGS MATCHES " -O[^0]" OR OTTLA_SANITIZE)
+    list(REMOVE_ITEM names hardening)
 endif()
-foreach(name ${hardening} extreme_requests extreme_settings large_decisions unread_log
-        records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
-        kafka_format long_absence schema_tools
-        command_input client_properties queues decommission
-        kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
-        start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path tailing service metrics console
-        agreement restore remote_part registry rest
-        resources refused_calls stay_up
-        health runbooks listeners placement free_ports)
+# Plain `./dev test` leaves these out.
+set(long_tests extreme_requests)
+foreach(name ${names})
+    set(length short)
+    if(name IN_LIST long_tests)
+        set(length long)
+    endif()
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     # ctest lists a file as skipped if it passed without some of its tests.
-    set_tests_properties(integration_${name} PROPERTIES LABELS integration TIMEOUT 300
+    set_tests_properties(integration_${name} PROPERTIES LABELS "integration;${length}" TIMEOUT 300
         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
         ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()

@@ -5,6 +5,7 @@
     ./dev test seeds                                  ten minutes over all scenarios, seeds from the commit's hash
     ./dev test seeds --minutes 2 storage              two minutes of one scenario
     ./dev test seeds --hours 100                      100 simulated hours, and a minute of each scenario without a cluster
+    ./dev test seeds --in release --fixed             the seeds of every CI run
     ./dev test seeds --from 50000000 storage=100000 damage=30000
                                                       so many seeds of each, however long it takes
 
@@ -31,6 +32,11 @@ SHARES = {"cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 
 BLOCK = {"points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
          "quorum-balancer": 5, "quorum-queue": 10, "quorum-tiering": 10, "quorum-registry": 10,
          "quorum-streams": 20, "fencing": 50, "quorum-share": 20, "quorum-expiry": 10, "transaction-points": 1}
+# The counts of --fixed, which every CI run has.
+FIXED = {"echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50, "transactions": 50,
+         "transaction-points": 1, "overload": 6, "fencing": 20, "quorum": 60, "quorum-groups": 25,
+         "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10,
+         "quorum-balancer": 5, "quorum-expiry": 15, "quorum-tiering": 15, "quorum-registry": 10}
 # These have no cluster, so their simulated time does not count for --hours.
 WITHOUT_CLUSTER = {"echo", "storage", "damage", "points"}
 LINES_KEPT = 30
@@ -173,6 +179,7 @@ def parse(arguments):
     parser.add_argument("--minutes", type=float, default=10, help="for those without a COUNT together (10)")
     parser.add_argument("--hours", type=float, help="of simulated time, in place of --minutes")
     parser.add_argument("--from", dest="first", type=int, metavar="SEED", help="else from the commit's hash")
+    parser.add_argument("--fixed", action="store_true", help="the first seeds of each scenario, as in CI")
     parser.add_argument("--processes", type=int, default=len(os.sched_getaffinity(0)), help="at a time")
     parser.add_argument("--failures", type=int, default=20, help="of one scenario that are enough (20)")
     parser.add_argument("--hang", type=float, default=180, metavar="SECONDS", help="that one seed may take (180)")
@@ -181,9 +188,11 @@ def parse(arguments):
     options.counts = {}
     for word in options.scenarios or SHARES:
         name, _, count = word.partition("=")
-        if name not in SHARES or not (count or "1").isdigit():
+        if name not in SHARES or not (count or "1").isdigit() or int(count or 1) == 0:
             parser.error(f"{word}: expected one of {', '.join(SHARES)}, with =COUNT or without")
-        options.counts[name] = int(count) if count else None
+        options.counts[name] = int(count) if count else FIXED[name] if options.fixed else None
+    if options.fixed and options.first is None:
+        options.first = 1
     return options
 
 
@@ -210,7 +219,7 @@ def main(arguments):
     for name in options.counts:
         run = run_of(options, name)
         run.go()
-        failed += run.failed
+        failed += run.failed or not run.held
     return 1 if failed else 0
 
 

@@ -82,7 +82,10 @@ class Seeds(unittest.TestCase):
     def test_ci_runs_every_scenario(self):
         names = set(re.findall(r'\.name = "([a-z-]+)"', (seeds.ROOT / "tests/sim/scenarios.cc").read_text()))
         self.assertEqual(names, set(seeds.SHARES))
-        self.assertEqual(names, set(re.findall(r" ([a-z][a-z-]+)=[0-9]+", (seeds.ROOT / ".ci/run").read_text())))
+        status, said = self.run_seeds("--fixed", "points", "overload")
+        self.assertEqual(status, 0)
+        self.assertIn("points: 2 seeds held, 0 failed, of 1..2,", said)
+        self.assertEqual(names, set(seeds.FIXED))
 
     def test_two_commits_have_other_seeds(self):
         self.assertNotEqual(seeds.first_seed_of("58797e54f0"), seeds.first_seed_of("4f28870aaa"))

@@ -10,12 +10,12 @@ import argparse
 import fcntl
 import hashlib
 import json
-import os
 import pathlib
 import shutil
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from typing import NamedTuple
 
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
@@ -32,15 +32,22 @@ class Result(NamedTuple):
     source: str = ""
 
 
-def steps_of(root: pathlib.Path) -> dict[str, Commands]:
-    steps = {"core": [["./dev", "test"]], "lint": [["./dev", "lint"]], "asan": [["./dev", "test", "asan"]]}
-    steps["seeds"] = [["./dev", "test", "seeds", "--hours", "100"]]
+def suites_of(root: pathlib.Path) -> list[str]:
     suites = root / "tests/suites"
-    for script in sorted([*suites.glob("*/run"), *suites.glob("*/*/run")]):
-        name = str(script.parent.relative_to(suites))
-        if os.access(script, os.X_OK):
-            run = ["env", f"OTTLA={root}/build/release/ottla", str(script), *SUITE_ARGUMENTS.get(name, [])]
-            steps[name] = [["./dev", "build", "release", "ottla"], run]
+    return sorted(str(script.parent.relative_to(suites)) for script in [*suites.glob("*/run"), *suites.glob("*/*/run")])
+
+
+def suite_commands(root: pathlib.Path, name: str, preset: str, *arguments: str) -> Commands:
+    run = ["env", f"OTTLA={root}/build/{preset}/ottla", f"{root}/tests/suites/{name}/run", *arguments]
+    return [["./dev", "build", preset, "ottla"], run]
+
+
+def steps_of(root: pathlib.Path) -> dict[str, Commands]:
+    steps = {"core": [["./dev", "test"], ["./dev", "test", "full"]], "lint": [["./dev", "lint"]]}
+    steps["asan"] = [["./dev", "test", "asan"]]
+    steps["seeds"] = [["./dev", "test", "seeds", "--hours", "100"]]
+    for name in suites_of(root):
+        steps[name] = suite_commands(root, name, "release", *SUITE_ARGUMENTS.get(name, []))
     return steps
 
 
@@ -77,8 +84,8 @@ class Results:
             new.replace(self.file)
 
 
-def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path) -> Result:
-    began, source, status = time.monotonic(), source_of(root), 0
+def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path, source: str) -> Result:
+    began, status = time.monotonic(), 0
     with log.open("wb") as output:
         for command in commands:
             status = subprocess.call(command, cwd=root, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
@@ -87,12 +94,24 @@ def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path) -> Resul
     return Result({0: PASSED, LACKS_A_PROGRAM: NOT_RUN}.get(status, FAILED), round(time.monotonic() - began), source)
 
 
-def print_table(results: dict[str, Result], source: str) -> None:
+def run_steps(root: pathlib.Path, steps: dict[str, Commands], results: Results, source: Callable[[str], str]) -> None:
+    """`source` describes what a step is about to test."""
+    try:
+        for name, commands in steps.items():
+            log = results.file.with_name(f"{name.replace('/', '-')}.log")
+            print(f"{name} ({log.relative_to(root)}): ", end="", flush=True)
+            results[name] = run_step(root, commands, log, source(name))
+            print(results[name].outcome, flush=True)
+    except KeyboardInterrupt:
+        print("interrupted")
+
+
+def print_table(results: dict[str, Result], source: str | None = None) -> None:
     width = max(map(len, results))
     print(f"\n{'step':{width}}  result   minutes  source")
     for name, result in results.items():
         minutes = "" if result.outcome == NOT_RUN else f"{result.seconds / 60:.1f}"
-        remark = "" if result.source in ("", source) else " (changed since)"
+        remark = "" if source is None or result.source in ("", source) else " (changed since)"
         print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}{remark}".rstrip())
     outcomes = [result.outcome for result in results.values()]
     print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in (PASSED, FAILED, NOT_RUN)))
@@ -115,14 +134,8 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     wanted = options.steps or [name for name in steps if results[name].outcome != PASSED]
     for name in options.steps:
         results[name] = Result()
-    try:
-        for name in [] if options.status else wanted:
-            log = folder / f"{name.replace('/', '-')}.log"
-            print(f"{name} ({log.relative_to(root)}): ", end="", flush=True)
-            results[name] = run_step(root, steps[name], log)
-            print(results[name].outcome, flush=True)
-    except KeyboardInterrupt:
-        print("interrupted")
+    if not options.status:
+        run_steps(root, {name: steps[name] for name in wanted}, results, lambda _: source_of(root))
     print_table({name: results[name] for name in steps}, source_of(root))
     return 0 if all(results[name].outcome == PASSED for name in wanted) else 1
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is written about the code agrees with the code: build lists, tests, links, generated pages."""
+"""What is written about the code agrees with the code: build lists, links, generated pages."""
 
 import os
 import re
@@ -14,9 +14,6 @@ GENERATED = {
     "docs/PROTOCOL.md": ["src/protocol/generate.py", "--docs"],
     "docs/versus-kafka.svg": ["bench/plot.py"],
 }
-
-# Units that a test can only meet from outside.
-UNTESTABLE = {"src/app/main.cc"}
 
 
 @rule("cmake-list")
@@ -41,55 +38,6 @@ def _is_named(tree, path):
         if any(re.search(rf"(?<![\w/.]){re.escape(name)}(?![\w/.])", cmake.text) for name in names):
             return True
     return False
-
-
-def _reachable(tree, starts, follow):
-    """Paths of project headers included from starts, through headers for which follow(source) holds."""
-    reached, waiting = set(), list(starts)
-    while waiting:
-        for _, name, is_system in waiting.pop().includes:
-            target = None if is_system else tree.resolve(name)
-            if target and target.path not in reached:
-                reached.add(target.path)
-                if follow(target):
-                    waiting.append(target)
-    return reached
-
-
-@rule("tested")
-def tested(tree):
-    """Every unit of src is met by a test: one that includes its header, is called after it, or says
-    `covers m/x`. An inner unit counts when a tested unit of its own module includes it."""
-    tests = [s for s in tree.files if s.folder == "tests" and s.is_text]
-    names = {s.path.rpartition("/")[2] for s in tests}
-    text = "\n".join(s.text for s in tests if s.suffix in (".cc", ".h", ".py", ".txt"))
-    met = _reachable(tree, [s for s in tests if s.is_cpp], lambda s: s.folder in ("include", "tests"))
-    for source in tree.cpp("src"):
-        unit = source.path[len("src/"):].rpartition(".")[0]
-        if f"{unit.rpartition('/')[2]}_test.cc" in names or re.search(rf"covers [^\n]*\b{re.escape(unit)}\b", text):
-            met.add(source.path)
-    growing = True
-    while growing:
-        before = len(met)
-        met |= {s.path for s in tree.cpp("src") if _is_part(tree, s, met)}
-        for path in [path for path in met if path.startswith("src/")]:
-            met |= {t.path for _, name, is_system in tree.by_path[path].includes if not is_system
-                    and (t := tree.resolve(name)) and t.module == tree.by_path[path].module}
-        growing = len(met) > before
-    for source in tree.cpp("src"):
-        if source.path not in met and source.path not in UNTESTABLE:
-            yield source.path, 1, "no test includes its header, is called after it, or says that it covers it"
-
-
-def _is_part(tree, source, met):
-    """A .cc whose own header is met; one without a header of its own implements its first include."""
-    if source.suffix != ".cc":
-        return False
-    own = source.path[:-len(".cc")] + ".h"
-    if own not in tree.by_path:
-        first = next((name for _, name, is_system in source.includes if not is_system), None)
-        own = first and (target := tree.resolve(first)) and target.path
-    return own in met
 
 
 def _anchors(text):

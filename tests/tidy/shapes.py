@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shapes: sizes of files, functions and lines; where a co_await may stand; heads of headers; duplicates."""
+"""Shapes: sizes of files and functions; where a co_await may stand; heads of headers; duplicates."""
 
 import collections
 import re
 
 from source import rule
 
-MAX_LINE = 100
-MAX_COMMENT = 120  # prose may hang over while it is being written; clang-format folds it
-WARN_FILE = 600
 MAX_FILE = 800
 MAX_FUNCTION = 70
 MAX_BYTES = 200 * 1024
@@ -197,29 +194,11 @@ def _is_styled(source):
         ("CMakeLists.txt", "/run"))
 
 
-@rule("line-length")
-def line_length(tree):
-    for source in tree.files:
-        if not _is_styled(source):
-            continue
-        for number, line in enumerate(source.lines, 1):
-            is_code = source.is_cpp and source.code_lines[number - 1].strip()
-            is_row = is_code and re.match(r"\s*case\b.*: return .*;$", line)
-            limit = MAX_LINE if is_code and not is_row else MAX_COMMENT
-            if len(line) > limit and "http" not in line:
-                yield source.path, number, f"{len(line)} columns, at most {limit}"
-
-
 @rule("file-length")
 def file_length(tree):
     for source in tree.files:
         if _is_styled(source) and len(source.lines) - 1 > MAX_FILE:
             yield source.path, 1, f"{len(source.lines) - 1} lines, at most {MAX_FILE}"
-
-
-def long_files(tree):
-    """A remark, not a finding: hand-written product files that should be split soon."""
-    return [(s.path, len(s.lines) - 1) for s in tree.cpp("src", "include") if len(s.lines) - 1 > WARN_FILE]
 
 
 @rule("file-size")

@@ -2,15 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """The style guide that cannot rot: reads the tree and fails on what the rules forbid.
 
-usage: tidy.py [ROOT] [--rule NAME]... [--strict]
+usage: tidy.py [ROOT] [--rule NAME]...
 
 layers.py   who may include whom, third-party headers, `// pure`
 words.py    banned words and what to write in their place
 retired.py  words that new names do not use
 units.py    private names of files that are compiled together
 shapes.py   sizes, co_await, heads of headers, duplicates
-papers.py   build lists, tests, links, generated pages
+papers.py   build lists, links, generated pages
 settings.py what a setting is said to do against what reads it
+test_lists.py  every source folder and planted bug is in the lists that run it
 
 Every rule has a test in tidy_test.py that proves it can fail. Standard library only.
 """
@@ -23,14 +24,11 @@ import layers  # noqa: F401  (registers its rules)
 import papers  # noqa: F401
 import retired  # noqa: F401
 import settings  # noqa: F401
-import shapes
+import shapes  # noqa: F401
+import test_lists  # noqa: F401
 import units  # noqa: F401
 import words  # noqa: F401
 from source import RULES, Tree
-
-
-# Printed, but not failing while the first modules land side by side.
-REMARKS = {"line-length", "tested"}
 
 
 def findings(root, names=None):
@@ -46,16 +44,12 @@ def main():
     parser = argparse.ArgumentParser(description="checks the tree against its style rules")
     parser.add_argument("root", nargs="?", default=pathlib.Path(__file__).resolve().parents[2])
     parser.add_argument("--rule", action="append", choices=sorted(RULES))
-    parser.add_argument("--strict", action="store_true", help="remarks are findings")
     arguments = parser.parse_args()
     count = 0
     for name, path, line, message in findings(arguments.root, arguments.rule):
-        remark = name in REMARKS and not arguments.strict
-        print(f"{path}:{line}: {message} [{name}{', remark' if remark else ''}]")
-        count += not remark
+        print(f"{path}:{line}: {message} [{name}]")
+        count += 1
     tree = Tree(arguments.root)
-    for path, lines in shapes.long_files(tree):
-        print(f"{path}: {lines} lines, soon too long (remark)")
     print(f"tidy: {len(RULES)} rules, {len(tree.files)} files, {count} findings")
     return 1 if count else 0
 

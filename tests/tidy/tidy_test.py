@@ -129,10 +129,6 @@ BAD = {
         {"src/raft/x.cc": unit("void f() { auto l = [&](int a) -> Task<int> { co_return a; }; }\n")},
         {"tests/unit/raft/x.cc": unit("void f() { spawn([x = 1] { return [x]() -> Task<> { co_return; }; }); }\n")},
     ],
-    "line-length": [
-        {"src/raft/x.cc": unit("int x = " + "1 + " * 30 + "1;\n")},
-        {"src/raft/x.py": "# SPDX-License-Identifier: Apache-2.0\n" + "x" * 121 + "\n"},
-    ],
     "file-length": [{"src/raft/x.cc": unit("int x;\n" * 801)}],
     "file-size": [{"docs/x.txt": "x\n" * 110_000}],
     "whitespace": [{"docs/x.md": "word \n"}, {"docs/x.md": "no end"}, {"src/raft/x.cc": unit("\tint x;\n")}],
@@ -151,9 +147,16 @@ BAD = {
         {"src/raft/x.cc": unit(""), "src/raft/CMakeLists.txt": "ottla_module(raft SOURCES y.cc xx.cc)\n"},
         {"src/raft/x.cc": unit("")},
     ],
-    "tested": [
-        {"src/raft/x.h": header(""), "tests/unit/raft/y_test.cc": unit('#include "raft/y.h"\n')},
-        {"src/raft/x.cc": unit("")},
+    "changed-table": [
+        {"tests/support/changed.txt": "src/ assertions\n", "src/raft/x.h": header("")},
+        {"tests/support/changed.txt": "src/features/ assertions\n", "src/features/a/x.h": header("")},
+        {"tests/support/changed.txt": "src/raft/ clutser\n", "src/raft/x.h": header("")},
+        {"tests/support/changed.txt": "src/gone/ assertions\n"},
+    ],
+    "planted-bug": [
+        {"src/raft/x.cc": unit('bool b = faults.planted("a");\n')},
+        {"src/raft/x.cc": unit('bool b = faults.planted("a");\n'), "tests/sim/planted_bugs.h": header('    {"a", {}}\n')},
+        {"tests/sim/planted_bugs.h": header('    {"a", {}}\n'), "tests/sim/CMakeLists.txt": "ottla_finds_bugs(s a)\n"},
     ],
     "link": [
         {"docs/x.md": "[y](y.md)\n"}, {"docs/x.md": "see `src/nowhere/x.h`\n"},

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
+#include <iostream>
+
 int main(int argc, char** argv) {
     testing::InitGoogleTest(&argc, argv);
-    return RUN_ALL_TESTS();
+    const int status = RUN_ALL_TESTS();
+    if (testing::UnitTest::GetInstance()->test_to_run_count() > 0 || GTEST_FLAG_GET(filter) == "*")
+        return status;
+    std::cerr << "no test matches --gtest_filter=" << GTEST_FLAG_GET(filter) << '\n';
+    return 1;
 }
