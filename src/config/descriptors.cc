@@ -70,13 +70,16 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     const int64_t connections = left - segments * journals - mapped - in_use;
     shares.connections = std::max<int64_t>(connections - std::min(uncounted, connections / 2), 1);
     const int64_t third = shares.connections / 3 / shards;
-    shares.http_backlog = static_cast<int>(std::clamp<int64_t>(third / 8, 1, shares.http_backlog));
+    const int64_t backlog = std::max(third / 32, std::min<int64_t>(third / 16, 32));
+    shares.http_backlog = static_cast<int>(std::clamp<int64_t>(backlog, 1, shares.http_backlog));
     const int64_t http = std::clamp<int64_t>(third - shares.http_backlog, 1, wanted_http);
     shares.http_connections = static_cast<size_t>(http);
+    const int64_t reserved = std::clamp<int64_t>(third / 64, 1, http);
+    shares.reserved_http_connections = static_cast<size_t>(reserved);
     for (const HttpListenerKey& key : {kRegistryListener, kRestListener}) {
         if (has_listener(settings, key))
             shares.connections -=
-                std::min((http + shares.http_backlog) * shards, shares.connections / 2);
+                std::min((reserved + shares.http_backlog) * shards, shares.connections / 2);
     }
     return shares;
 }

@@ -21,6 +21,8 @@ struct Descriptors {
     int64_t controller_connections = 1000;
     /// Of each shard, for the schema registry's listener and as many for that of records over HTTP.
     size_t http_connections = 10'000;
+    /// So many of those have their own descriptor. The others borrow one of `connections` while they are open.
+    size_t reserved_http_connections = SIZE_MAX;
     int http_backlog = 512;
     /// Of each shard: connections that are held without a slot (server/server.h).
     size_t provisional = 100;

@@ -20,6 +20,9 @@ public:
     virtual void format_error(Response& /*error*/) {}
     virtual void on_limit(Resource /*resource*/) {}
     virtual void on_connections(size_t /*open*/) {}
+    /// For a connection beyond Limits::reserved_connections. False if no descriptor is free.
+    virtual Task<bool> borrow_descriptor() { co_return false; }
+    virtual Task<> return_descriptor() { co_return; }
 
 protected:
     ~Handler() = default;

@@ -67,6 +67,10 @@ Task<> Server::accept_loop() {
     while (pass && !is_closing_) {
         auto accept = listener_->accept();
         Result<std::unique_ptr<Stream>> stream = co_await accept;
+        if (stream && connections_.size() >= capacity() && capacity() < limits_.connections) {
+            const bool is_granted = co_await handler_.borrow_descriptor();
+            if (is_granted) ++borrowed_;
+        }
         if (!stream) {
             if (stream.error().code == ErrorCode::cancelled) co_return;
             (void)co_await ports_.runtime.sleep_for(kAcceptPause);
@@ -82,7 +86,7 @@ Task<> Server::accept_loop() {
 }
 
 bool Server::make_capacity() {
-    if (connections_.size() < limits_.connections) return true;
+    if (connections_.size() < capacity()) return true;
     size_t open = 0;
     Connection* first = nullptr;
     for (auto& [id, connection] : connections_) {
@@ -90,7 +94,7 @@ bool Server::make_capacity() {
         ++open;
         if (first == nullptr || connection.state < first->state) first = &connection;
     }
-    if (open < limits_.connections) return true;
+    if (open < capacity()) return true;
     handler_.on_limit(Handler::Resource::connections);
     if (first == nullptr || first->state == State::handling) return false;
     first->state = State::closing;
@@ -107,6 +111,10 @@ Task<> Server::run_connection(uint64_t id) {
     connections_.erase(id);
     handler_.on_connections(connections_.size());
     connection_ended_.notify_all();
+    while (borrowed_ > 0 && connections_.size() < capacity()) {
+        --borrowed_;
+        co_await handler_.return_descriptor();
+    }
 }
 
 Task<Status> Server::serve_requests(Connection& connection) {

@@ -11,6 +11,7 @@
 // Belongs to one shard. Close it before it is destroyed (simulation excepted).
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 
@@ -23,6 +24,8 @@ namespace ottla::http {
 
 struct Limits {
     size_t connections = 32;
+    /// The others each need a descriptor from the handler.
+    size_t reserved_connections = SIZE_MAX;
     /// Between two requests of a connection.
     Duration idle_timeout = std::chrono::minutes(5);
     /// For a whole request to arrive, and for each 256 KiB of a response to be read.
@@ -65,6 +68,9 @@ private:
     };
 
     Task<> accept_loop();
+    [[nodiscard]] size_t capacity() const {
+        return std::min(limits_.connections, limits_.reserved_connections) + borrowed_;
+    }
     /// False: every connection has a running handler.
     bool make_capacity();
     Task<> run_connection(uint64_t id);
@@ -82,6 +88,7 @@ private:
     std::unique_ptr<Listener> listener_;
     bool has_tls_ = false;
     std::map<uint64_t, Connection> connections_;  // oldest first
+    size_t borrowed_ = 0;
     uint64_t next_id_ = 0;
     bool is_closing_ = false;
     Budget request_memory_;

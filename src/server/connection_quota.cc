@@ -110,8 +110,8 @@ Task<> ConnectionQuota::wait_for_turn(Pace& pace) {
 }
 
 int64_t ConnectionQuota::capacity_for(Guests guests) const {
-    if (guests == Guests::peers) return possible_;
-    const int64_t unreserved = possible_ - std::min(possible_ / 10, kKeptForPeers);
+    if (guests == Guests::peers) return possible_ - lent_;
+    const int64_t unreserved = possible_ - lent_ - std::min(possible_ / 10, kKeptForPeers);
     return guests == Guests::clients ? std::min(most_, unreserved) : unreserved;
 }
 
@@ -184,6 +184,18 @@ Task<Status> ConnectionQuota::release(std::string address, Slot slot) {
     --limits_of(slot.listener).count;
     changed_.notify_all();
     co_return Status();
+}
+
+bool ConnectionQuota::lend_descriptor() {
+    if (is_full(Guests::unverified_peers)) return false;
+    ++lent_;
+    return true;
+}
+
+void ConnectionQuota::return_descriptor() {
+    CHECK(lent_ > 0, "only a lent descriptor is returned");
+    --lent_;
+    changed_.notify_all();
 }
 
 Duration ConnectionQuota::excess(const std::string& address, double rate) {

@@ -64,6 +64,9 @@ public:
     /// The next of them would have to wait.
     [[nodiscard]] bool is_full(Guests guests) const;
     Task<Status> release(std::string address, Slot slot = {});
+    /// Takes a descriptor for an HTTP connection, if a client could have it. It does not count for max.connections.
+    [[nodiscard]] bool lend_descriptor();
+    void return_descriptor();
     /// Zero: a new connection of `address` may ask for a place. Else it is one too many for `rate` a second, does not
     /// count, and should wait for so long before it is closed.
     Duration excess(const std::string& address, double rate);
@@ -115,6 +118,7 @@ private:
     /// By listener; entries stay, because coroutines hold references to them.
     std::map<std::string, ListenerLimits> listeners_;
     int64_t count_ = 0;
+    int64_t lent_ = 0;
     std::map<std::string, int64_t> per_address_;
     std::map<std::string, int64_t> peers_per_address_;
     RateWindows windows_;

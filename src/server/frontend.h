@@ -20,6 +20,7 @@ class ConnectionMemory;
 
 namespace ottla::server {
 
+class ConnectionQuota;
 class RequestCounters;
 
 class Frontend final : public broker::Feature {
@@ -43,6 +44,9 @@ public:
     /// Null without an audit log.
     [[nodiscard]] audit::Queue* audit() const { return audit_; }
     void audit_to(audit::Queue& queue) { audit_ = &queue; }
+    /// Only shard 0 has it, once the Server exists.
+    [[nodiscard]] ConnectionQuota* connection_quota() const { return connection_quota_; }
+    void set_connection_quota(ConnectionQuota& quota) { connection_quota_ = &quota; }
 
     /// A disk of this node hangs and other brokers have taken over: it takes no clients (docs/adr/0100).
     [[nodiscard]] bool is_withdrawn() const { return is_withdrawn_; }
@@ -59,6 +63,7 @@ private:
     std::unique_ptr<broker::ConnectionMemory> memory_;
     std::unique_ptr<RequestCounters> counters_;
     audit::Queue* audit_ = nullptr;
+    ConnectionQuota* connection_quota_ = nullptr;
     bool is_withdrawn_ = false;
     Event withdraws_;
     Budget long_lists_{runtime(), 2};

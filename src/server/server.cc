@@ -408,6 +408,7 @@ Server::Server(Frontend& first)
             std::make_unique<ShardServer>(first.instance_on(ShardIndex{index}), quota_));
     }
     for (const auto& shard : shards_) shard->join(shards_);
+    first_.set_connection_quota(quota_);
     first_.services().metadata.watch_settings(*this);
 }
 

@@ -14,6 +14,7 @@
 #include "config/descriptors.h"
 #include "http/origin.h"
 #include "http/server.h"
+#include "server/connection_quota.h"
 #include "shard/limit_log.h"
 #include "web/authenticator.h"
 
@@ -27,6 +28,7 @@ http::Limits listener_limits(const broker::NodeFacts& node) {
     const broker::Descriptors descriptors =
         broker::share_descriptors(node.settings, node.shard_count);
     return {.connections = descriptors.http_connections,
+            .reserved_connections = descriptors.reserved_http_connections,
             .head_bytes = 16UZ * 1024,
             .body_memory = node.memory.http_bytes / 2,
             .backlog = descriptors.http_backlog,
@@ -47,6 +49,13 @@ ApiResult<void> check_browser(const broker::NodeFacts& node,
                      fmt::format("Browsers are not served under the host name {}, to prevent DNS "
                                  "rebinding. If that name is yours, add it to ottla.console.hosts",
                                  in_quotes(http::host_name(request))));
+}
+
+Task<bool> lend(server::Frontend& first) { co_return first.connection_quota()->lend_descriptor(); }
+
+Task<Status> take_back(server::Frontend& first) {
+    first.connection_quota()->return_descriptor();
+    co_return Status();
 }
 
 class ApiListener final : public broker::Feature, private http::Handler {
@@ -100,7 +109,10 @@ private:
     void format_error(http::Response& error) override;
     void on_limit(Resource resource) override;
     void on_connections(size_t open) override { connections_.set(static_cast<int64_t>(open)); }
+    Task<bool> borrow_descriptor() override { return frontend_.on(ShardIndex{0}, &lend); }
+    Task<> return_descriptor() override { (void)co_await frontend_.on(ShardIndex{0}, &take_back); }
 
+    server::Frontend& frontend_;
     const broker::Services& services_;
     const broker::HttpListenerKey key_;
     Api& api_;
@@ -121,6 +133,7 @@ ApiListener::ApiListener(server::Frontend& frontend,
                          const broker::HttpListenerKey& key,
                          Api& api)
     : Feature(frontend.services()),
+      frontend_(frontend),
       services_(frontend.services()),
       key_(key),
       api_(api),

@@ -19,8 +19,6 @@ MEMORY_BYTES, DESCRIPTORS, THREADS = 1 << 30, 4096, 48
 EXPIRY_SECONDS = 8
 SETTINGS = {
     "ottla.shards": 2,
-    # By default, each HTTP listener would get a third of so few descriptors.
-    "ottla.http.max.connections": 100,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
