@@ -353,6 +353,10 @@ private:
     /// would_block: the records are being downloaded.
     Task<Result<storage::CommittedSlice>> read(FetchAsk ask, Offset upper);
     Task<Result<storage::CommittedSlice>> read_remote(FetchAsk ask, Offset upper);
+    /// Reads on if `slice` has nothing else (empty_batches.h).
+    Task<Result<storage::CommittedSlice>> skip_empty_batches(FetchAsk params,
+                                                             Offset upper,
+                                                             storage::CommittedSlice slice);
     /// Returns when remote readers are woken or the partition changes. Fails at the deadline, or if it has no leader.
     Task<Status> wait_for_remote(Instant deadline);
     Task<Result<std::optional<storage::TimestampedOffset>>> search_both_tiers(WallTime at,

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "replication/empty_batches.h"
 #include "replication/partition.h"
 
 namespace ottla::replication {
@@ -53,6 +54,27 @@ Task<Result<storage::CommittedSlice>> Partition::read(FetchAsk ask, Offset upper
     }
     CO_TRY(storage::LogSlice slice, std::move(records));
     co_return storage::CommittedSlice{std::move(slice), {}};
+}
+
+Task<Result<storage::CommittedSlice>> Partition::skip_empty_batches(FetchAsk params,
+                                                                    Offset upper,
+                                                                    storage::CommittedSlice slice) {
+    params.may_defer = false;  // A deferred fetch would start over at the empty batches.
+    while (has_empty_batch(slice.records.bytes)) {
+        const Chain all = std::move(slice.records.bytes);
+        slice.records.bytes = without_empty_batches(all, slice.records.next >= upper);
+        if (!slice.records.bytes.empty()) break;
+        co_await runtime_.yield();
+        CO_TRY_STATUS(check_reader(params.current_leader_epoch, params.from_any));
+        params.from = slice.records.next;
+        CO_TRY(slice, co_await read(params, upper));
+        if (slice.records.bytes.empty() && params.at_least_one) {
+            // Compaction has left nothing else below `upper`.
+            slice.records.bytes = without_empty_batches(all, true);
+            break;
+        }
+    }
+    co_return slice;
 }
 
 Task<Result<storage::CommittedSlice>> Partition::read_remote(FetchAsk ask, Offset upper) {
@@ -188,6 +210,8 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
         purges = purges_.info(ask.from);
         local_start = log_.local_log_start();
         slice = co_await read(ask, answer.readable_end);
+        if (slice && is_of_consumer(ask) && has_empty_batch(slice->records.bytes))
+            slice = co_await skip_empty_batches(ask, answer.readable_end, *std::move(slice));
     } while ((is_follower && purges.count != purges_.info(ask.from).count) || has_moved());
     if (!slice && slice.error().code == ErrorCode::would_block && ask.from < local_start) {
         answer.remote_wait = surroundings_.remote->max_fetch_wait();

@@ -22,6 +22,7 @@ struct PickedBatches {
     Offset next{0};
     bool found = false;      ///< a batch at or behind `from` is in the piece
     bool too_large = false;  ///< the first of them, for max_bytes
+    bool has_empty = false;  ///< one of the wanted batches has no records
 };
 
 PickedBatches pick_batches(std::span<const std::byte> bytes, const Wanted& wanted) {
@@ -41,6 +42,7 @@ PickedBatches pick_batches(std::span<const std::byte> bytes, const Wanted& wante
         piece.found = true;
         if (batch.last_offset() >= wanted.upper || !fits) break;
         piece.end = end;
+        piece.has_empty = piece.has_empty || batch.record_count() == 0;
         piece.next = batch.offset_end();
     }
     return piece;
@@ -311,7 +313,9 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_->source(), wrong_entry(*entry_));
-        note_verified(position_ + piece.begin, piece.end - piece.begin, piece.next);
+        // A verified range may be sent unread, but consumers must not get empty batches.
+        if (!piece.has_empty)
+            note_verified(position_ + piece.begin, piece.end - piece.begin, piece.next);
         co_return slice_of(bytes, piece, wanted_);
     }
     // Only batches before `from`, or the wanted one is cut or damaged: on from there.

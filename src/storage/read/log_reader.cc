@@ -12,6 +12,29 @@ namespace {
 
 constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 
+/// The highest timestamp of the records at or after `from`.
+Result<WallTime> latest_in(const Chain& batches, Offset from, Codecs& codecs) {
+    WallTime latest = kNoTimestamp;
+    const Buffer bytes = batches.flatten();
+    BatchCursor cursor(bytes.span());
+    while (cursor.next() == BatchStep::batch) {
+        const BatchView& batch = cursor.batch();
+        if (batch.record_count() == 0) continue;
+        if (batch.base_offset() >= from) {
+            latest = std::max(latest, batch.max_timestamp());
+            continue;
+        }
+        TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
+        RecordIterator records(batch, plain);
+        for (Record record; records.next(record);) {
+            if (batch.base_offset() + record.offset_delta >= from)
+                latest = std::max(latest, record.timestamp);
+        }
+        TRY_STATUS(records.finish());
+    }
+    return latest;
+}
+
 }  // namespace
 
 Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
@@ -151,6 +174,27 @@ Task<Result<std::optional<TimestampedOffset>>> LogReader::max_timestamp() {
     WallTime largest = kNoTimestamp;
     for (size_t i = 0; i < log_.view.segment_count(); ++i) {
         largest = std::max(largest, log_.view.segment(i).max_timestamp());
+    }
+    if (largest == kNoTimestamp) co_return std::nullopt;
+    CO_TRY(const auto found, co_await offset_for_timestamp(largest));
+    if (found) co_return found;
+    // That record was deleted or compacted. Only the segments that claim a later timestamp than
+    // any record so far are read.
+    const Gate::Pass pass = log_.users.enter();
+    largest = kNoTimestamp;
+    for (Offset end = log_.view.end(); end > log_.view.start();) {
+        const SealedSegment segment = log_.view.segment(log_.view.index_of(end - 1));
+        Offset from = std::max(segment.base(), log_.view.start());
+        if (from >= end) break;
+        while (from < end && segment.max_timestamp() > largest) {
+            CO_TRY(const LogSlice slice, co_await read_any(from));
+            if (slice.bytes.empty()) break;
+            CO_TRY(const WallTime latest, latest_in(slice.bytes, from, log_.directory.codecs()));
+            largest = std::max(largest, latest);
+            from = slice.next;
+            co_await log_.directory.runtime().yield();
+        }
+        end = segment.base();
     }
     if (largest == kNoTimestamp) co_return std::nullopt;
     co_return co_await offset_for_timestamp(largest);
