@@ -2,8 +2,10 @@
 // Converts the standard JSON form of a Protobuf message to the bytes that protoc would write.
 #include <fmt/format.h>
 #include <google/protobuf/util/time_util.h>
+#include <re2/re2.h>
 
 #include <array>
+#include <chrono>
 #include <cmath>
 #include <cstdint>
 #include <map>
@@ -109,12 +111,34 @@ std::optional<std::string> duration_bytes(std::string_view text) {
     return duration.SerializeAsString();
 }
 
+/// RFC 3339. TimeUtil::FromString ends the process if the offset moves the time out of range.
+std::optional<std::string> timestamp_bytes(const std::string& text) {
+    using google::protobuf::util::TimeUtil;
+    namespace chrono = std::chrono;
+    static const RE2 kForm(R"((\d{1,4})-(\d\d?)-(\d\d?)T([01]?\d|2[0-3]):([0-5]?\d):([0-5]?\d))"
+                           R"((?:\.(\d{1,9})\d*)?(?:Z|([+-])([01]?\d|2[0-3]):([0-5]?\d)))");
+    std::array<re2::StringPiece, 11> parts;
+    if (!kForm.Match(text, 0, text.size(), RE2::ANCHOR_BOTH, parts.data(), parts.size()))
+        return std::nullopt;
+    const auto part = [&](size_t i) { return std::string_view(parts[i].data(), parts[i].size()); };
+    const auto number = [&](size_t i) { return whole_number<int32_t>(part(i)).value_or(0); };
+    const auto date = chrono::year(number(1)) / number(2) / number(3);
+    if (!date.ok()) return std::nullopt;
+    const int offset = (part(8) == "-" ? -60 : 60) * (number(9) * 60 + number(10));
+    const int64_t seconds = chrono::sys_seconds(chrono::sys_days(date)).time_since_epoch().count() +
+                            (number(4) * 3600 + number(5) * 60 + number(6) - offset);
+    if (seconds < TimeUtil::kTimestampMinSeconds || seconds > TimeUtil::kTimestampMaxSeconds)
+        return std::nullopt;
+    google::protobuf::Timestamp time;
+    time.set_seconds(seconds);
+    time.set_nanos(*whole_number<int32_t>(fmt::format("{:0<9}", part(7))));
+    return time.SerializeAsString();
+}
+
 /// The bytes of a message that JSON writes as a string.
 std::optional<std::string> bytes_of_text(WellKnown kind, const std::string& text) {
     if (kind == WellKnown::duration) return duration_bytes(text);
-    if (google::protobuf::Timestamp time;
-        kind == WellKnown::timestamp && google::protobuf::util::TimeUtil::FromString(text, &time))
-        return time.SerializeAsString();
+    if (kind == WellKnown::timestamp) return timestamp_bytes(text);
     if (kind != WellKnown::field_mask) return std::nullopt;
     std::string out;
     std::string path;

@@ -131,6 +131,25 @@ TEST_F(Protobuf, ADurationOutOfRangeIsNotEncoded) {
     EXPECT_THAT(round_trip(schema, R"({"d":"-315576000001s"})"), HasSubstr("error: field d"));
 }
 
+TEST_F(Protobuf, ATimestampIsInRangeOrRefusedWhateverItsOffset) {
+    const auto schema = parse(proto3("google.protobuf.Timestamp t = 1;"));
+    const auto json = [](const std::string& time) { return R"({"t":")" + time + R"("})"; };
+    for (const char* time :
+         {"0001-01-01T00:00:00+01:00", "0001-01-01T00:00:59.9+00:01", "9999-12-31T23:59:59-00:01",
+          "0000-01-01T00:00:00Z", "2026-02-29T00:00:00Z", "2026-00-00T00:00:00Z",
+          "2026-01-01T24:00:00Z", "2026-01-01T00:00:00+24:00", "2026-01-01T00:00:00",
+          "2026-01-01T00:00:00Z\\u0000x"}) {
+        EXPECT_THAT(round_trip(schema, json(time)), HasSubstr("error: field t")) << time;
+    }
+    for (const auto& [time, utc] :
+         {std::pair{"0001-01-01T01:00:00+01:00", "0001-01-01T00:00:00Z"},
+          {"9999-12-31T00:00:59.9999999999-23:59", "9999-12-31T23:59:59.999999999Z"},
+          {"1969-12-31T23:59:59.05Z", "1969-12-31T23:59:59.050Z"},
+          {"2024-03-01T05:29:08+05:30", "2024-02-29T23:59:08Z"}}) {
+        EXPECT_EQ(round_trip(schema, json(time)), json(utc));
+    }
+}
+
 TEST_F(Protobuf, TheFramingNamesTheMessageInThePayloadOrInAHeader) {
     const auto schema =
         parse(proto3("", "message A { map<bool, M> m = 1; message B { bool b = 1; } }"));
