@@ -22,6 +22,9 @@ from group_members import ShareMember, StreamsMember, counting_topology  # isort
 from harness import OTTLA, START_LIMIT_SECONDS, run  # isort: skip
 
 RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
+# As in Kafka, DescribeConfigs has these only while they are set.
+THROTTLES = {"leader.replication.throttled.rate", "follower.replication.throttled.rate",
+             "replica.alter.log.dirs.io.max.bytes.per.second"}
 
 
 def after_transaction(lines, name, committed):
@@ -149,6 +152,9 @@ class Interfaces(Release):
         current = interfaces.settings(self.cluster, {scope for scope, _, _ in released})
         for scope, name, default in released:
             with self.subTest(scope=scope, name=name):
+                if name in THROTTLES:
+                    self.assertNotIn((scope, name), current)
+                    continue
                 self.assertTrue((scope, name) in current, "it is unknown")
                 if default != "-":
                     self.assertEqual(current[scope, name], default)

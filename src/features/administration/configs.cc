@@ -10,6 +10,7 @@
 #include "base/printable.h"
 #include "base/resource_settings.h"
 #include "base/settings/access.h"
+#include "base/settings/replication.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
 #include "features/administration/loggers.h"
@@ -198,6 +199,12 @@ void describe_all_brokers(const Context& context,
     }
 }
 
+bool is_throttle(std::string_view name) {
+    return name == setting::kLeaderReplicationThrottledRate.name ||
+           name == setting::kFollowerReplicationThrottledRate.name ||
+           name == setting::kReplicaAlterLogDirsIoMaxBytesPerSecond.name;
+}
+
 void describe_broker(const Context& context,
                      const DescribeConfigsRequest& request,
                      const Resource& resource,
@@ -218,6 +225,8 @@ void describe_broker(const Context& context,
     for (const Setting& setting : broker_settings()) {
         if (!is_wanted(resource, setting.name)) continue;
         auto synonyms = broker_setting_synonyms(context, setting.name);
+        // Kafka lists a throttle only while it is set, and tools wait for a removed one to go.
+        if (is_throttle(setting.name) && synonyms.front().source == kFromDefault) continue;
         ConfigAnswer& config = answer.configs.emplace_back();
         config.read_only = setting.update == Update::read_only;
         if (!synonyms.empty()) {

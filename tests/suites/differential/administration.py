@@ -133,6 +133,13 @@ def configs(s):
                        ("log.retention.hours", "1"), ("log.cleaner.threads", "2"), ("max.connections", "1000")):
         for name in ("", "1"):
             s.ask(f"{key} of broker '{name}'", "IncrementalAlterConfigs", setting(BROKER, name, key, value) | DRY)
+    for key in ("leader.replication.throttled.rate", "follower.replication.throttled.rate",
+                "replica.alter.log.dirs.io.max.bytes.per.second"):
+        for operation in (0, 1):
+            s.ask(f"{key}, operation {operation}", "IncrementalAlterConfigs",
+                  setting(BROKER, "1", key, "1000000", config_operation=operation))
+            s.ask(f"{key} after operation {operation}", "DescribeConfigs",
+                  resource(BROKER, "1", configuration_keys=[key]))
     s.explore("IncrementalAlterConfigs", setting(LOGGER, "1", "root", "INFO") | DRY, ["validate_only"])
     s.both("logger", "AlterConfigs", setting(LOGGER, "1", "root", "INFO") | DRY)
 
