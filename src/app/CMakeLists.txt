@@ -23,7 +23,7 @@ ottla_module(app_commands PROTOCOL COLD
         cli/log_ranges.cc cli/migrate_command.cc cli/move_progress.cc cli/moving.cc cli/offset_reset.cc
         cli/partition_states.cc cli/profiles.cc cli/property_rules.cc cli/quorum_command.cc cli/quota_command.cc
         cli/quota_words.cc cli/repeated_notices.cc cli/requests.cc cli/retention_change.cc cli/storage_command.cc
-        cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc
+        cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topic_replicate.cc cli/topics.cc cli/txn_command.cc
         cli/user_command.cc
     UNIT cli/balancer_commands.cc cli/redrive.cc
     UNIT cli/apply_schemas.cc cli/record_schemas.cc cli/registry_connection.cc cli/schema_command.cc cli/schema_file.cc

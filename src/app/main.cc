@@ -28,7 +28,8 @@ struct Verb {
 constexpr std::array kVerbs = {
     Verb{"start", start_command, "[FILE] [--override key=value]...: run a broker", kStartUsage},
     Verb{"topic", topic_command,
-         "create|list|describe|alter|delete, reassign|balance|moves|elect-leaders", kTopicUsage},
+         "create|list|describe|alter|delete, reassign|replicate|balance|moves|elect-leaders",
+         kTopicUsage},
     Verb{"group", group_command, "list|describe|members|rebalances|reset-offsets|redrive|delete",
          kGroupUsage},
     Verb{"txn", txn_command, "list|describe|find-hanging|abort: transactions", kTxnUsage},

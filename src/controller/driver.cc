@@ -357,12 +357,15 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
            protocol::decode<UpdateFeaturesRequest>(ask.body, ask.version));
     const auto wanted = std::ranges::find(request.feature_updates, metadata::kKraftVersion,
                                           &UpdateFeaturesRequest::FeatureUpdateKey::feature);
-    const bool is_raise = wanted != request.feature_updates.end() &&
-                          wanted->max_version_level > raft_->kraft_version();
-    if (!is_raise) co_return std::nullopt;
+    if (wanted == request.feature_updates.end()) co_return std::nullopt;
+    // The controller's image has the level of the moment when it became active.
+    metadata::MetadataImage current = controller_.image();
+    current.kraft_version = raft_->kraft_version();
     // All of the request or nothing.
-    const auto judged = update_features(controller_.image(), controller_.settings(), request);
-    if (judged.response.error_code != 0) co_return std::nullopt;
+    const auto judged = update_features(current, controller_.settings(), request);
+    if (judged.response.error_code != 0)
+        co_return protocol::encode(ask.version, judged.response).flatten();
+    if (wanted->max_version_level <= current.kraft_version) co_return std::nullopt;
     if (request.validate_only) {
         const auto voters = raft_->raft().voters_at_kraft_version(wanted->max_version_level);
         if (voters) co_return std::nullopt;

@@ -189,6 +189,36 @@ std::vector<Check> metadata_checks(const ClusterState& state) {
             check_leaders(state.partitions.offline), check_replicas(state.partitions)};
 }
 
+/// A single node promises no redundancy, and gets no warning.
+void warn_of_missing_redundancy(const ClusterState& state, std::vector<Condition>& conditions) {
+    const size_t brokers = state.survey.cluster.brokers.size();
+    if (brokers < 2) return;
+    const auto warn = [&conditions](std::string text, std::string advice) {
+        conditions.push_back(
+            {.kind = "redundancy", .text = std::move(text), .advice = std::move(advice)});
+    };
+    const int64_t voters = std::ssize(state.survey.cluster.ottla_voters);
+    if (voters == 1 || voters == 2) {
+        warn(fmt::format(
+                 "the metadata quorum has {}, so the loss of one node can stop all {} brokers",
+                 counted(voters, "voter"), brokers),
+             "use three voters: see \"Add a controller\" in docs/OPERATIONS.md");
+    }
+    const std::string advice =
+        "`ottla topic replicate` raises the replication factor and min.insync.replicas of all "
+        "topics";
+    if (const Tally& single = state.partitions.single_replica; single.count > 0) {
+        warn(fmt::format("there is only one replica of {}, although the cluster has {} brokers: {}",
+                         counted(single.count, "partition"), brokers, single.text()),
+             advice);
+    }
+    if (const Tally& lax = state.partitions.min_isr_of_one; lax.count > 0) {
+        warn(fmt::format("min.insync.replicas is 1 in {}, so acks=all can mean a single copy: {}",
+                         counted(lax.count, "partition"), lax.text()),
+             advice);
+    }
+}
+
 }  // namespace
 
 Assessment assess(const ClusterState& state) {
@@ -206,6 +236,7 @@ Assessment assess(const ClusterState& state) {
                                  counted(waiting.count, "moving partition"), waiting.text()),
              .advice = "set the topic's min.insync.replicas to its replication factor or less"});
     }
+    warn_of_missing_redundancy(state, result.conditions);
     result.checks.push_back(check_addresses(state.survey, state.known_quorum()));
     result.checks.push_back(check_conditions(result.conditions));
     return result;

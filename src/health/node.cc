@@ -90,6 +90,13 @@ std::vector<Condition> NodeState::conditions() const {
         found.push_back(make_condition("process", Verdict::weak, "it is stopping",
                                        "stop no other node until this one is ready again"));
     }
+    if (ignored_voters.count > 0) {
+        found.push_back(make_condition(
+            "redundancy", Verdict::good,
+            "controller.quorum.voters lists nodes that are not voters: " + ignored_voters.text(),
+            "a dynamic quorum ignores that setting: add each with `ottla quorum add-voter ID "
+            "HOST:PORT`, or take it out of the file"));
+    }
     for (const Disk& disk : disks) {
         if (auto condition = judge_disk(disk)) found.push_back(*std::move(condition));
     }

@@ -68,6 +68,8 @@ struct NodeState {
     /// A controller that does not know Ottla's own settings, and one of them that is set.
     BrokerId foreign_controller = kNoBroker;
     std::string extension_setting;
+    /// Nodes in controller.quorum.voters that the quorum does not have.
+    Tally ignored_voters;
     std::vector<Disk> disks;
     std::vector<Certificate> certificates;
     int64_t corrupt_files = 0;

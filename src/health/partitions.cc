@@ -36,6 +36,10 @@ void PartitionCounts::add(std::string_view topic, int32_t index, const Partition
           "the added replicas are counted among the replicas");
     ++total;
     if (partition.adding + partition.removing > 0) ++reassigning;
+    if (partition.replication_factor() == 1) single_replica.add(topic, index);
+    if (partition.replication_factor() >= 3 && partition.is_min_in_sync_known &&
+        partition.min_in_sync == 1)
+        min_isr_of_one.add(topic, index);
     if (!partition.has_leader) offline.add(topic, index);
     if (partition.is_under_replicated()) under_replicated.add(topic, index);
     if (partition.has_leader &&

@@ -19,6 +19,7 @@ struct PartitionState {
     size_t removing = 0;
     size_t in_sync = 0;
     size_t min_in_sync = 1;
+    bool is_min_in_sync_known = false;
     /// Whatever the metadata says, that broker does not respond.
     bool has_unreachable_leader = false;
     bool has_unreachable_isr_member = false;
@@ -48,6 +49,9 @@ struct PartitionCounts {
     Tally under_min_isr;
     /// They have fewer replicas than min.insync.replicas, and reject acks=all until a new one is in sync.
     Tally awaiting_new_replica;
+    Tally single_replica;
+    /// They have three replicas or more, but one is enough for acks=all.
+    Tally min_isr_of_one;
     /// These two stand in for the metadata while there is no active controller.
     Tally without_reachable_leader;
     Tally with_unreachable_isr_member;

@@ -173,6 +173,11 @@ private:
         health::NodeState state;
         state.active_controller = report.active_controller;
         state.address_problems = std::move(report.problems);
+        for (const raft::Voter& voter : node_->quorum().setup().static_voters.voters) {
+            const auto is_same = [&voter](const auto& one) { return one.id == voter.key.id; };
+            if (!report.voters.empty() && std::ranges::none_of(report.voters, is_same))
+                state.ignored_voters.add(std::to_string(voter.key.id.value()));
+        }
         state.listeners_without_keys = controller_server_->listeners_without_keys();
         co_return state;
     }

@@ -138,7 +138,8 @@ public:
         if (!why.empty()) co_return fail(ErrorCode::invalid_config, "cannot decommission: " + why);
         CO_TRY_STATUS(co_await change_list(session));
         print_moves(session, status, kDecommissionGoal);
-        co_await warn_of_voters(session);
+        const std::string warning = co_await voter_warning(session, status);
+        if (!warning.empty()) notice(warning);
         notice(executes ? "the controller moves the replicas, also if this command ends; `ottla "
                           "cluster balancer` shows the progress"
                         : "dry run, nothing was changed: add --execute to apply this plan");
@@ -185,22 +186,40 @@ private:
         co_return Status();
     }
 
-    Task<> warn_of_voters(Session session) const {
+    /// Empty if the quorum can spare these brokers, together with those of earlier commands.
+    Task<std::string> voter_warning(Session session, const BalancerStatus& status) const {
         const auto quorum = co_await request_quorum(session, std::nullopt);
-        if (!quorum) co_return;
-        size_t voters = quorum->state.current_voters.size();
-        for (const auto& voter : quorum->state.current_voters) {
-            if (std::ranges::count(brokers, voter.replica_id) == 0 ||
-                (!voter.replica_directory_id.is_zero() && voters-- > 3))
-                continue;
-            notice(
-                fmt::format("node {} will remain a voter of the metadata quorum. To remove it: {}",
-                            voter.replica_id, health::how_to_remove_voter(voter.replica_id)));
+        if (!quorum)
+            co_return "before you stop a node, check with `ottla quorum describe` that it is not a voter";
+        const auto& voters = quorum->state.current_voters;
+        std::vector<int32_t> own;
+        size_t staying = 0;
+        for (const auto& voter : voters) {
+            const auto is_same = [&voter](const auto& one) {
+                return one.broker_id == voter.replica_id;
+            };
+            if (std::ranges::count(brokers, voter.replica_id) > 0) {
+                own.push_back(voter.replica_id);
+            } else if (std::ranges::none_of(status.leaving, is_same)) {
+                ++staying;
+            }
         }
+        if (own.empty()) co_return "";
+        const bool has_majority = staying * 2 > voters.size();
+        // The controller removes dynamic voters by itself while three remain.
+        if (has_majority && staying >= 3 && !voters.front().replica_directory_id.is_zero())
+            co_return "";
+        co_return fmt::format(
+            "node {} will remain a voter of the metadata quorum{}. Keep it running until other "
+            "controllers have taken its place (\"Add a controller\" in docs/OPERATIONS.md). To "
+            "remove one voter at a time: {}",
+            number_list(own).plain, has_majority ? "" : ", and the cluster stops without it",
+            health::how_to_remove_voter(own.front()));
     }
 
     Task<Status> wait_until_empty(Session session) const {
         std::string shown;
+        std::string advice;
         const std::vector<int32_t> none;
         while (true) {
             CO_TRY(BalancerStatus status, co_await request_status(session, none));
@@ -210,7 +229,10 @@ private:
                 CO_TRY(status, co_await request_status(session, brokers));
             }
             CO_TRY(const int64_t replicas, replicas_left(status));
-            if (replicas == 0) break;
+            if (replicas == 0) {
+                advice = co_await voter_warning(session, status);
+                break;
+            }
             const GoalStatus goal = goal_of(status);
             if (!are_listed && goal.running == 0)
                 co_return fail(ErrorCode::cancelled, "the decommission was cancelled");
@@ -220,9 +242,8 @@ private:
             if (std::exchange(shown, line) != line) notice(line);
             (void)co_await session.client.runtime().sleep_for(kStatusInterval);
         }
-        notice(fmt::format(
-            "broker {} is empty: stop it, and the controller unregisters it a minute later",
-            number_list(brokers).plain));
+        if (advice.empty()) advice = "stop it, and the controller unregisters it a minute later";
+        notice(fmt::format("broker {} is empty: {}", number_list(brokers).plain, advice));
         co_return Status();
     }
 };

@@ -21,6 +21,7 @@ Examples:
   --replication-factor N   default: the brokers' default.replication.factor
   --at-once N              default: 20
   --throttle RATE          bytes per second and broker, such as 50M; default: unlimited
+  replicate                raises all topics to three replicas, and min.insync.replicas to 2
   moves                    shows the moves in progress, and changes or removes their throttle
   --yes                    delete an internal topic without asking
 

@@ -29,14 +29,15 @@ Task<Result<std::vector<TopicMetadata>>> all_topics_at(Session session,
     co_return std::move(metadata.topics);
 }
 
-/// min.insync.replicas of the topics that may be below it, as far as the user may see it.
+/// min.insync.replicas of the replicated topics, as far as the user may see it.
 Task<Result<std::map<std::string, size_t>>> request_min_isr(Session session,
                                                             std::span<const TopicMetadata> topics) {
     constexpr size_t kTopicsPerRequest = 1000;
     std::map<std::string, size_t> found;
     protocol::DescribeConfigsRequest request;
     for (const TopicMetadata& topic : topics) {
-        if (has_replica_outside_isr(topic)) {
+        if (std::ranges::any_of(topic.partitions,
+                                [](const auto& one) { return one.replica_nodes.size() > 1; })) {
             request.resources.push_back(
                 {.resource_type = static_cast<int8_t>(client::ConfigOf::topic),
                  .resource_name = topic.name.value_or(""),
@@ -112,7 +113,8 @@ Task<Result<health::PartitionCounts>> count_partitions(Session session,
         const std::string name = topic.name.value_or("");
         for (const PartitionMetadata& partition : topic.partitions) {
             health::PartitionState state = partition_state(topic, partition, moves);
-            if (min_isr.contains(name)) state.min_in_sync = min_isr.at(name);
+            state.is_min_in_sync_known = min_isr.contains(name);
+            if (state.is_min_in_sync_known) state.min_in_sync = min_isr.at(name);
             state.has_unreachable_leader = is_unreachable(partition.leader_id);
             state.has_unreachable_isr_member =
                 std::ranges::any_of(partition.isr_nodes, is_unreachable);

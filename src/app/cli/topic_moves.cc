@@ -7,6 +7,7 @@
 
 #include "app/cli/move_progress.h"
 #include "app/cli/moving.h"
+#include "app/cli/topic_replicate.h"
 #include "app/cli/topics.h"
 #include "client/administration.h"
 #include "ottla/settings.h"
@@ -259,6 +260,7 @@ Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
 
 Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments) {
     if (verb == "reassign") return read_reassign_topic(arguments);
+    if (verb == "replicate") return read_replicate(arguments);
     if (verb == "balance") return read_balance(arguments);
     if (verb == "moves") return read_moves(arguments);
     if (verb == "elect-leaders") return read_elect(arguments);

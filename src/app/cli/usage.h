@@ -26,6 +26,8 @@ inline constexpr std::string_view kTopicUsage =
     "             [--execute [--at-once N] [--throttle RATE]] | --cancel\n"
     "       ottla topic balance [NAME]... [--execute [--at-once N] [--throttle RATE]]\n"
     "       ottla topic moves [--throttle RATE|off]\n"
+    "       ottla topic replicate [--replication-factor N] [--execute] [--at-once N]\n"
+    "                             [--throttle RATE]\n"
     "       ottla topic elect-leaders [NAME]... [--unclean]\n"
     "       reassign and balance print a plan; --execute carries it out, --at-once N moves at a "
     "time\n"

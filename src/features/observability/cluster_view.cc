@@ -23,6 +23,7 @@ void ClusterView::count(const metadata::Topic& topic,
     for (const auto& [index, partition] : topic.partitions) {
         health::PartitionState state = broker::partition_state(*partition);
         state.min_in_sync = min_in_sync;
+        state.is_min_in_sync_known = true;
         state.has_unreachable_leader = is_unreachable(partition->leader);
         state.has_unreachable_isr_member = std::ranges::any_of(partition->isr, is_unreachable);
         partitions.add(topic.name, index.value(), state);
