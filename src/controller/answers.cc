@@ -122,13 +122,15 @@ Decision<protocol::IncrementalAlterConfigsResponse> decide_one(
     const Controller& controller,
     const protocol::IncrementalAlterConfigsRequest& request,
     const Circumstances&) {
-    return incremental_alter_configs(controller.image(), controller.settings(), request);
+    return incremental_alter_configs(controller.image(), controller.settings(), request,
+                                     controller.configured());
 }
 
 Decision<protocol::AlterConfigsResponse> decide_one(const Controller& controller,
                                                     const protocol::AlterConfigsRequest& request,
                                                     const Circumstances&) {
-    return alter_configs(controller.image(), controller.settings(), request);
+    return alter_configs(controller.image(), controller.settings(), request,
+                         controller.configured());
 }
 
 Decision<protocol::CreatePartitionsResponse> decide_one(

@@ -14,6 +14,7 @@
 #include "controller/feature_updates.h"
 #include "controller/isr_changes.h"
 #include "metadata/extensions.h"
+#include "metadata/topic_guards.h"
 
 namespace ottla::controller {
 namespace {
@@ -174,9 +175,17 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
                                     name, level));
         }
     }
-    if (std::ranges::count(request.features, metadata::kOttlaVersion,
-                           &BrokerRegistrationRequest::Feature::name) > 0)
-        return {};
+    const auto own = std::ranges::find(request.features, metadata::kOttlaVersion,
+                                       &BrokerRegistrationRequest::Feature::name);
+    if (own != request.features.end()) {
+        if (own->max_supported_version >= metadata::kTrashLevel) return {};
+        const std::string topic = metadata::find_protected_topic(image_);
+        if (topic.empty()) return {};
+        return fail(ErrorCode::unsupported_version,
+                    fmt::format("broker {} does not support ottla.deletion.protection of topic {}: "
+                                "unset it first",
+                                request.broker_id, topic));
+    }
     const std::string setting = metadata::find_extension_setting(image_);
     if (setting.empty()) return {};
     return fail(

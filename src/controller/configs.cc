@@ -18,6 +18,7 @@
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "metadata/features.h"
+#include "metadata/topic_guards.h"
 #include "security/java_regex.h"
 
 namespace ottla::controller {
@@ -101,7 +102,7 @@ public:
           before_(image.config(resource_.type, resource_.name)),
           after_(before_) {}
 
-    Result<MetadataRecords> decide_configs() {
+    Result<MetadataRecords> decide_configs(metadata::RetentionGuard& guard, size_t max_records) {
         TRY_STATUS(check_form());
         for (const Change& change : wanted_.changes) TRY_STATUS(apply(change));
         if (wanted_.replaces) remove_others();
@@ -114,6 +115,12 @@ public:
                 TRY_STATUS(metadata::check_not_registry_topic(
                     image_, resource_.name, "given another cleanup.policy than compact"));
         }
+        if (written_.size() > max_records) {
+            return fail(ErrorCode::policy_violation,
+                        fmt::format("Cannot alter more than {} configs in a single request.",
+                                    kMaxRecordsPerRequest / 2));
+        }
+        TRY_STATUS(guard.accept(resource_, after_));
         MetadataRecords records;
         for (const auto& [name, value] : written_) {
             records.emplace_back(protocol::ConfigRecord{static_cast<int8_t>(resource_.type),
@@ -353,7 +360,9 @@ ResourceChange change_of(const protocol::AlterConfigsRequest::AlterConfigsResour
 template <class Request>
 Decision<typename Request::Response> decide_configs(const MetadataImage& image,
                                                     const Settings& settings,
-                                                    const Request& request) {
+                                                    const Request& request,
+                                                    const Settings& file) {
+    metadata::RetentionGuard guard(image, file);
     std::map<std::pair<int8_t, std::string>, size_t> times;
     for (const auto& resource : request.resources) {
         ++times[{resource.resource_type, resource.resource_name}];
@@ -363,12 +372,8 @@ Decision<typename Request::Response> decide_configs(const MetadataImage& image,
         const ResourceChange wanted = change_of(resource);
         Result<MetadataRecords> made = bad_request("Each resource must appear at most once.");
         if (times[{resource.resource_type, resource.resource_name}] == 1) {
-            made = ResourceDecision(image, settings, wanted).decide_configs();
-        }
-        if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest / 2) {
-            made = fail(ErrorCode::policy_violation,
-                        fmt::format("Cannot alter more than {} configs in a single request.",
-                                    kMaxRecordsPerRequest / 2));
+            made = ResourceDecision(image, settings, wanted)
+                       .decide_configs(guard, kMaxRecordsPerRequest / 2 - decision.records.size());
         }
         auto& told = decision.response.responses.emplace_back();
         told.resource_type = resource.resource_type;
@@ -390,15 +395,16 @@ Decision<typename Request::Response> decide_configs(const MetadataImage& image,
 Decision<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(
     const MetadataImage& image,
     const Settings& settings,
-    const protocol::IncrementalAlterConfigsRequest& request) {
-    return decide_configs(image, settings, request);
+    const protocol::IncrementalAlterConfigsRequest& request,
+    const Settings& file) {
+    return decide_configs(image, settings, request, file);
 }
 
-Decision<protocol::AlterConfigsResponse> alter_configs(
-    const MetadataImage& image,
-    const Settings& settings,
-    const protocol::AlterConfigsRequest& request) {
-    return decide_configs(image, settings, request);
+Decision<protocol::AlterConfigsResponse> alter_configs(const MetadataImage& image,
+                                                       const Settings& settings,
+                                                       const protocol::AlterConfigsRequest& request,
+                                                       const Settings& file) {
+    return decide_configs(image, settings, request, file);
 }
 
 }  // namespace ottla::controller

@@ -22,11 +22,12 @@ namespace ottla::controller {
 Decision<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(
     const metadata::MetadataImage& image,
     const Settings& settings,
-    const protocol::IncrementalAlterConfigsRequest& request);
+    const protocol::IncrementalAlterConfigsRequest& request,
+    const Settings& file = Settings());
 /// The older way: what a resource is given replaces all that it had.
-Decision<protocol::AlterConfigsResponse> alter_configs(
-    const metadata::MetadataImage& image,
-    const Settings& settings,
-    const protocol::AlterConfigsRequest& request);
+Decision<protocol::AlterConfigsResponse> alter_configs(const metadata::MetadataImage& image,
+                                                       const Settings& settings,
+                                                       const protocol::AlterConfigsRequest& request,
+                                                       const Settings& file = Settings());
 
 }  // namespace ottla::controller

@@ -105,6 +105,9 @@ public:
     [[nodiscard]] Decision<protocol::AlterPartitionResponse> alter_partition(
         const protocol::AlterPartitionRequest& request, int16_t version) const;
 
+    /// The settings without the dynamic ones.
+    [[nodiscard]] const Settings& configured() const { return effective_.configured(); }
+
     /// The only mutations: the committed log at load, then what was decided here.
     void load(const metadata::MetadataImage& committed);
     /// The same in two steps. The second takes long, and uses nothing that heartbeats change.

@@ -11,7 +11,7 @@
 #include "controller/placement.h"
 #include "controller/refusal.h"
 #include "metadata/delta.h"
-#include "metadata/extensions.h"
+#include "metadata/topic_guards.h"
 
 namespace ottla::controller {
 namespace {
@@ -59,7 +59,7 @@ Result<int32_t> additional_partitions(const metadata::Topic& topic,
 Result<MetadataRecords> new_partitions(const metadata::MetadataImage& image,
                                        const CreatePartitionsRequest::CreatePartitionsTopic& wanted,
                                        size_t max_records) {
-    TRY_STATUS(metadata::check_not_registry_topic(image, wanted.name, "given more partitions"));
+    TRY_STATUS(metadata::check_more_partitions(image, wanted.name));
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
@@ -146,6 +146,8 @@ Status elect_one(const ElectionView& view,
         return fail(ErrorCode::election_not_needed,
                     "Leader election is not needed for this partition.");
     }
+    if (!prefers)
+        TRY_STATUS(metadata::check_unprotected(view.image, name, "get an unclean leader"));
     PartitionGoal goal(*partition);
     goal.election = election;
     auto change =

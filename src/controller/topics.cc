@@ -13,6 +13,7 @@
 #include "controller/tiering_rules.h"
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
+#include "metadata/topic_guards.h"
 #include "ottla/check.h"
 
 namespace ottla::controller {
@@ -148,6 +149,7 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
     }
     TRY_STATUS(check_topic_overrides(settings(), overrides));
     TRY_STATUS(check_tiering_settings(settings(), topic.name, {}, overrides));
+    TRY_STATUS(metadata::check_topic_creation(settings(), topic.name, overrides));
     if (topic.assignments.empty()) {
         TRY_STATUS(add_placed(topic, id, records));
     } else {
@@ -288,7 +290,7 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
                                fmt::format("Topic {} does not exist.",
                                            in_quotes(one.name.value_or(to_string(one.topic_id))))});
         } else if (const Status allowed =
-                       metadata::check_not_registry_topic(image_, topic->name, "deleted");
+                       metadata::check_topic_deletion(image_, settings(), topic->name);
                    !allowed) {
             set_error(result, allowed.error());
         } else if (count > 1) {

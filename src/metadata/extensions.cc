@@ -50,13 +50,13 @@ BrokerId first_node_below(const MetadataImage& image, int16_t level) {
 Status check_extension_setting(const MetadataImage& image, std::string_view name) {
     const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
     if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return {};
-    BrokerId node = first_without_extensions(image.brokers);
-    if (node == kNoBroker) node = first_without_extensions(image.controllers);
+    const bool is_protection = name == "ottla.deletion.protection";
+    const BrokerId node = first_node_below(image, is_protection ? kTrashLevel : 0);
     if (node == kNoBroker) return {};
     return fail(ErrorCode::invalid_config,
-                fmt::format("{} needs Ottla 0.3 or later on every node, but node {} runs Kafka or "
+                fmt::format("{} needs Ottla {} or later on every node, but node {} runs Kafka or "
                             "an older version: upgrade or unregister it",
-                            name, node.value()));
+                            name, is_protection ? "0.4" : "0.3", node.value()));
 }
 
 std::string find_extension_setting(const MetadataImage& image) {

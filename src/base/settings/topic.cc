@@ -89,6 +89,9 @@ constexpr Setting kRows[] = {
      "The minimum age of a record before it can be compacted."},
     {topic_setting::kMinInsyncReplicas, int32, "1", "1..", kDynamic,
      "The minimum number of in-sync replicas for a write with acks=all to succeed."},
+    {topic_setting::kOttlaDeletionProtection, boolean, "false", "", kDynamic,
+     "Whether the cluster refuses to delete the topic or its records, to elect an unclean leader, "
+     "and to change a topic or broker setting so that its records would go sooner."},
     {topic_setting::kOttlaDeliveryHeadersEnable, boolean, "false", "", kDynamic,
      "Whether share groups obey the record headers ottla-deliver-at and ottla-expires-at."},
     {topic_setting::kOttlaDeliveryMaxDelayMs, int64, "86400000", "0..", kDynamic,

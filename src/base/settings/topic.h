@@ -37,6 +37,7 @@ inline constexpr TopicTextKey kMessageTimestampType{"message.timestamp.type"};
 inline constexpr TopicTextKey kMinCleanableDirtyRatio{"min.cleanable.dirty.ratio"};
 inline constexpr TopicNumberKey kMinCompactionLagMs{"min.compaction.lag.ms"};
 inline constexpr TopicNumberKey kMinInsyncReplicas{"min.insync.replicas"};
+inline constexpr TopicFlagKey kOttlaDeletionProtection{"ottla.deletion.protection"};
 inline constexpr TopicFlagKey kOttlaDeliveryHeadersEnable{"ottla.delivery.headers.enable"};
 inline constexpr TopicNumberKey kOttlaDeliveryMaxDelayMs{"ottla.delivery.max.delay.ms"};
 inline constexpr TopicFlagKey kPreallocate{"preallocate"};

@@ -2,6 +2,7 @@
 #include "config/topic_config.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "metadata/topic_guards.h"
 #include "server/by_owner.h"
 #include "server/common.h"
 #include "shard/partition_table.h"
@@ -74,6 +75,8 @@ Asked place_answers(const AdminContext& context,
                 answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
             } else if (broker::is_internal_topic(wanted.name)) {
                 answer.error_code = to_wire(ErrorCode::invalid_topic_exception);
+            } else if (!metadata::check_record_deletion(context.image(), wanted.name)) {
+                answer.error_code = to_wire(ErrorCode::policy_violation);
             } else {
                 const broker::PartitionKey key{topic->id, index};
                 asked.add(context.router().owner_of(key), {key, Offset{partition.offset}},
