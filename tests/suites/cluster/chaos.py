@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A chaos run: librdkafka and Java clients work on three nodes under every fault of faults.py, alone and in pairs.
+"""A chaos run: librdkafka, Java and franz-go work on three nodes under every fault of faults.py, alone and in pairs.
 Afterwards the cluster has to recover by itself, the history must hold no anomaly, and the replicas must be equal."""
 import collections
 import contextlib
@@ -23,6 +23,7 @@ from nodes import COUNT, KAFKA, Cluster, wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLASSES = HERE.parents[2] / "build/cluster-workload"
+PIPELINING_PRODUCER = HERE.parents[2] / "build/clients/chaos/chaos"  # `run` builds it.
 TOPIC, PARTITIONS = "chaos", 6
 WITH_OFFSETS = {"java-transact"}
 PRODUCERS = WITH_OFFSETS | {"java-produce", "librdkafka-transact", "librdkafka-produce"}
@@ -50,6 +51,7 @@ class Run:
     def __init__(self, cluster, seed, folder):
         self.cluster, self.seed, self.folder = cluster, seed, folder
         self.chance = random.Random(seed)
+        self.producers = set(PRODUCERS)
         self.history, self.lock = History(), threading.Lock()
         self.clients, self.events, self.anomalies, self.faults = [], [], [], 0
 
@@ -60,13 +62,18 @@ class Run:
         java = ["java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp",
                 class_path(), f"-Dlog4j2.configurationFile={HERE.parents[1]}/support/kafka/log4j2.properties", "Workload"]
         arguments = [str(word) for word in (self.cluster.bootstrap, TOPIC, PARTITIONS, rate, self.seed, settings)]
-        for name, words in (("java", java), ("librdkafka", [sys.executable, "-B", HERE / "workload.py"])):
+        programs = {"java": java, "librdkafka": [sys.executable, "-B", HERE / "workload.py"]}
+        consumers = len(programs)
+        if settings == "impatient":
+            programs["franz-go"] = [PIPELINING_PRODUCER]
+            self.producers.add("franz-produce")
+        for name, words in programs.items():
             with open(self.folder / f"{name}.log", "wb") as log:
                 self.clients.append(subprocess.Popen(words + arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                      stderr=log, text=True))
             threading.Thread(target=self.listen, args=(self.clients[-1],), daemon=True).start()
-        self.expect(lambda: {value.split(":")[0] for value in self.history.polled()} == PRODUCERS
-                    and len(self.history.assignments) == len(self.clients), "all clients work before the first fault")
+        self.expect(lambda: {value.split(":")[0] for value in self.history.polled()} == self.producers
+                    and len(self.history.assignments) == consumers, "all clients work before the first fault")
 
     def listen(self, client):
         for line in client.stdout:
@@ -114,7 +121,7 @@ class Run:
         for client in self.clients:
             print("stop", file=client.stdin, flush=True)
         with contextlib.suppress(AssertionError):  # The checker says what is missing.
-            self.expect(lambda: self.restart_ended_nodes() or self.history.done == PRODUCERS
+            self.expect(lambda: self.restart_ended_nodes() or self.history.done == self.producers
                         and self.history.promised() <= self.history.polled(), "the clients finish")
         self.stop_clients()
 

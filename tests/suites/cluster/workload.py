@@ -46,7 +46,7 @@ def send(producer, value, chance, transaction=0):
 
 def produce(name, chance):
     """With several requests in flight, librdkafka can duplicate timed-out records by itself (docs/CLIENTS.md).
-    The transactional producers do pipeline their requests."""
+    franz-go and the transactional producers do pipeline their requests."""
     impatient = {"request.timeout.ms": 3000, "max.in.flight.requests.per.connection": 1}
     producer = kafka.Producer(settings(name, {"enable.idempotence": True}, impatient))
     for sequence in itertools.count(1):

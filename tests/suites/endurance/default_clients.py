@@ -62,18 +62,14 @@ class Transactor:
         if len(self.table) > 500:
             changes |= dict.fromkeys(self.chance.sample(sorted(self.table), 4))
         self.producer.begin_transaction()
-        try:
-            for key, value in changes.items():
-                self.producer.produce(COMPACTED, value, key)
-            self.producer.flush(TIMEOUT_SECONDS)
-            if commits:
-                self.producer.commit_transaction(TIMEOUT_SECONDS)
-                self.table = {key: value for key, value in (self.table | changes).items() if value}
-                return
-        except kafka.KafkaException as failure:
-            if not failure.args[0].txn_requires_abort():
-                raise
-        self.producer.abort_transaction(TIMEOUT_SECONDS)
+        for key, value in changes.items():
+            self.producer.produce(COMPACTED, value, key)
+        assert self.producer.flush(TIMEOUT_SECONDS) == 0, "a transaction's records are not acknowledged"
+        if commits:
+            self.producer.commit_transaction(TIMEOUT_SECONDS)
+            self.table = {key: value for key, value in (self.table | changes).items() if value}
+        else:
+            self.producer.abort_transaction(TIMEOUT_SECONDS)
 
 
 class GroupReader:

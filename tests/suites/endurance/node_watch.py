@@ -16,7 +16,7 @@ class NodeWatch:
     def __init__(self, cluster):
         self.cluster, self.read_lines = cluster, collections.Counter()
         self.peaks, self.longest_steps = collections.Counter(), collections.Counter()
-        self.quorum_epoch = None
+        self.quorum_epoch, self.budgets = None, {}
 
     def check(self):
         for node in self.cluster.running():
@@ -40,6 +40,7 @@ class NodeWatch:
         for (name, labels), value in values.items():
             if name == "ottla_memory_used_bytes":
                 limit = values["ottla_memory_limit_bytes", labels]
+                self.budgets[labels] = max(self.budgets.get(labels, (0, 0)), (value, limit))
                 assert value <= limit + OVERDRAFT_BYTES, f"node {node.number}: {labels} has {value} of {limit} bytes"
             elif name == "ottla_event_loop_longest_step_seconds":
                 step = re.sub(r'shard="\d+"', 'shard="data"', labels)
@@ -55,6 +56,8 @@ class NodeWatch:
     def report(self):
         memory, descriptors = self.peaks["process_resident_memory_bytes"], self.peaks["process_open_fds"]
         print(f"sampled peaks of a node: {memory / 2**20:.0f} MiB resident, {descriptors:.0f} descriptors")
+        for labels, (used, limit) in sorted(self.budgets.items()):
+            print(f"{used / 2**20:8.1f} of {limit / 2**20:.0f} MiB  {labels}")
         print("the longest steps above 10 ms of CPU time:")
         for step, seconds in self.longest_steps.most_common():
             print(f"{seconds * 1000:8.0f} ms  {step}")
