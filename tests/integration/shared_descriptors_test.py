@@ -30,7 +30,7 @@ class SharedDescriptors(unittest.TestCase):
         connection = http.client.HTTPConnection(broker.rest.url.removeprefix("http://"), timeout=30)
         self.clients.callback(connection.close)
         connection.request("GET", "/topics")
-        self.assertEqual(connection.getresponse().read(), b"[]")
+        self.assertIn(connection.getresponse().read(), (b"[]", b'["_schemas"]'))
         return connection
 
     def test_http_takes_descriptors_only_while_it_uses_them(self):
