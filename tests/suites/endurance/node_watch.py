@@ -8,8 +8,10 @@ from limited_cluster import DESCRIPTORS, metrics
 
 FENCED = re.compile(r"broker (\d+) was fenced")
 NEVER_LOGGED = re.compile(r"corruption detected|CHECK failed|is offline|Too many open files|unclean leader election")
-# A budget always admits one request or response, even if that is larger than what is free. There are two shards.
-OVERDRAFT_BYTES = 2 * (55 << 20)
+# A budget admits one request or batch beyond what is free, on each of the two shards. None in this mix exceeds 1 MiB.
+OVERDRAFT_BYTES = collections.defaultdict(lambda: 2 << 20)
+# One client at a time describes the settings of all topics, and that response is built whole.
+OVERDRAFT_BYTES['budget="client_responses"'] = 40 << 20
 
 
 class NodeWatch:
@@ -41,7 +43,7 @@ class NodeWatch:
             if name == "ottla_memory_used_bytes":
                 limit = values["ottla_memory_limit_bytes", labels]
                 self.budgets[labels] = max(self.budgets.get(labels, (0, 0)), (value, limit))
-                assert value <= limit + OVERDRAFT_BYTES, f"node {node.number}: {labels} has {value} of {limit} bytes"
+                assert value <= limit + OVERDRAFT_BYTES[labels], f"node {node.number}: {labels} has {value} of {limit}"
             elif name == "ottla_event_loop_longest_step_seconds":
                 step = re.sub(r'shard="\d+"', 'shard="data"', labels)
                 self.longest_steps[step] = max(self.longest_steps[step], value)
