@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/coordinator_topics.h"
 #include "base/printable.h"
 #include "base/settings/requests.h"
 #include "base/uuid.h"
@@ -33,6 +34,22 @@ constexpr int8_t kFromTopic = 1;
 std::string metric_name(std::string name) {
     std::ranges::replace(name, '.', '_');
     return name;
+}
+
+/// An internal topic that is created by hand must not inherit the brokers' retention.
+CreateTopicsRequest::CreatableTopic with_internal_defaults(
+    CreateTopicsRequest::CreatableTopic topic) {
+    const CoordinatorTopic* const internal = find_system_topic(topic.name);
+    if (internal == nullptr) return topic;
+    const auto add = [&topic](const char* name, const char* value) {
+        const auto is_same = [name](const auto& one) { return one.name == name; };
+        if (std::ranges::none_of(topic.configs, is_same)) topic.configs.push_back({name, value});
+    };
+    add("cleanup.policy", internal->is_compacted ? "compact" : "delete");
+    if (internal->is_compacted) return topic;
+    add("retention.ms", "-1");
+    add("retention.bytes", "-1");
+    return topic;
 }
 
 template <class Result>
@@ -79,7 +96,7 @@ Decision<CreateTopicsResponse> Controller::create_topics(const CreateTopicsReque
         size_t& count = times[topic.name];
         if (count == 1) {
             decision.response.topics.push_back(
-                create_topic(topic, id, in_request, decision.records));
+                create_topic(with_internal_defaults(topic), id, in_request, decision.records));
         } else if (count > 1) {
             TopicResult result;
             result.name = topic.name;

@@ -125,8 +125,7 @@ Status check_topic_creation(const Settings& settings,
                             const ConfigValues& values) {
     const CoordinatorTopic* const internal = find_system_topic(topic);
     // Kafka's brokers create the uncompacted ones with the retention of their own settings.
-    if (internal == nullptr || (!internal->is_compacted && values.contains("retention.ms")))
-        return {};
+    if (internal == nullptr || !internal->is_compacted) return {};
     if (limit_under("delete", topic_setting::kRetentionMs, settings, values) == INT64_MAX)
         return {};
     return internal_retention_error(*internal);

@@ -72,7 +72,8 @@ class Guards(unittest.TestCase):
     def test_internal_topics_keep_their_state(self):
         store = self.enterContext(tempfile.TemporaryDirectory())
         self.connect(self.enterContext(Broker(f"ottla.remote.storage={store}")))
-        self.refused("topic create __transaction_state", "cleanup.policy=compact")
+        self.refused("topic create __transaction_state --config cleanup.policy=delete", "cleanup.policy=compact")
+        cli(self.broker, "topic", "create", "__transaction_state")
         self.wire.create_topic("tiered", 1, {"remote.storage.enable": "true"})
         for kind in range(3):
             self.wire.succeed("FindCoordinator", 6, {"coordinator_keys": ["g:4L6g3nShT-eMCtK--X86sw:0"], "key_type": kind})

@@ -30,9 +30,6 @@ int32_t timeout_ms(const Session& session) {
 std::string_view internal_content(std::string_view topic) {
     if (topic == "__consumer_offsets")
         return "the committed offsets and the membership of all consumer groups";
-    if (topic == "__transaction_state")
-        return "the state of all transactional ids, without which open transactions hang";
-    if (topic == "__share_group_state") return "the delivery state of all share groups";
     return {};
 }
 
