@@ -6,7 +6,8 @@ if(NOT OTTLA_HARDENING OR NOT OTTLA_USER_FLAGS MATCHES " -O[^0]" OR OTTLA_SANITI
     list(REMOVE_ITEM names hardening)
 endif()
 # Plain `./dev test` leaves these out.
-set(long_tests extreme_requests)
+set(long_tests agreement backpressure extreme_requests large_decisions long_absence partitions refused_calls resources
+    runbooks stay_up)
 foreach(name ${names})
     set(length short)
     if(name IN_LIST long_tests)
