@@ -19,6 +19,7 @@ ottla_module(storage
     UNIT log/log.cc log/log_erase.cc log/log_indexes.cc log/log_instance.cc log/log_search.cc log/log_truncate.cc
         log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
     UNIT directory/interrupted_moves.cc
+    UNIT directory/kept_folder.cc
     UNIT move/log_move.cc move/move_count.cc
         upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
     UNIT upkeep/batch_filter.cc upkeep/cleaner_lease.cc upkeep/cleaner_pool.cc upkeep/cleaning.cc upkeep/cleaning_plan.cc

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "ottla/fan_out.h"
+#include "storage/directory/kept_folder.h"
 #include "storage/directory/log_directory.h"
 #include "storage/directory/recovery.h"
 #include "storage/disk/offset_checkpoint.h"
@@ -28,9 +29,13 @@ Offset value_of(const OffsetCheckpoint& entries, const TopicPartition& log) {
 Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     const Recovery& recovery = *recovery_;
     logs_.clear();
+    kept_.clear();
     for (const DirectoryEntry& entry : entries) {
         if (!entry.is_directory) continue;
         const auto name = parse_log_directory(entry.name);
+        if (name && name->kind != LogDirectoryKind::log) {
+            if (auto kept = parse_kept_folder(path_, entry.name)) kept_.push_back(*std::move(kept));
+        }
         if (!name || name->kind != LogDirectoryKind::log || name->log.topic == kMetadataTopic) {
             continue;
         }

@@ -13,6 +13,7 @@
 #include "base/json_writer.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
+#include "storage/directory/kept_folder.h"
 #include "storage/directory/recovery.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/journal/journal_replay.h"
@@ -453,6 +454,7 @@ Task<Status> LogDirectory::remove_leftovers() {
         if (entry.name.starts_with(kDroppedPrefix)) dropped_.insert(file(entry.name));
         const auto name = entry.is_directory ? parse_log_directory(entry.name) : std::nullopt;
         if (!name || name->kind != LogDirectoryKind::deleted) continue;
+        if (parse_kept_folder(path_, entry.name)) continue;  // The trash decides.
         if (entry.name == deleted_directory_name(name->log, 0)) {
             // The next replay may need this name again.
             CO_TRY_STATUS(co_await remove_log_directory(ports_.files, file(entry.name)));

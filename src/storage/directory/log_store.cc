@@ -8,7 +8,9 @@
 #include <list>
 #include <map>
 
+#include "storage/directory/kept_folder.h"
 #include "storage/directory/shard_directory.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/load/log_load.h"
 #include "storage/log/log_erase.h"
 #include "storage/move/log_move.h"
@@ -17,6 +19,32 @@
 #include "storage/upkeep/cleaner_pool.h"
 
 namespace ottla::storage {
+
+/// The logs that are set aside or restored together share their checkpoints.
+class SharedCheckpoint {
+public:
+    explicit SharedCheckpoint(ShardDirectory& directory)
+        : directory_(directory), lock_(directory.context().runtime(), 1) {}
+
+    /// The result of a checkpoint that began after the call.
+    Task<Status> run() {
+        const uint64_t seen = started_;
+        CO_TRY_STATUS(co_await lock_.take(1));
+        if (started_ == seen) {
+            ++started_;
+            result_ = co_await directory_.checkpointer().checkpoint(false);
+        }
+        const Status result = result_;
+        lock_.give_back(1);
+        co_return result;
+    }
+
+private:
+    ShardDirectory& directory_;
+    Budget lock_;
+    uint64_t started_ = 0;
+    Status result_;
+};
 
 struct StoreParts {
     /// Freeing blocks can be slow, and more removals would delay reads and flushes on the I/O threads.
@@ -33,11 +61,12 @@ struct StoreParts {
     CleanerPool own_cleaner_pool{ports.runtime, settings};
     CleanerPool* cleaner_pool = &own_cleaner_pool;
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
+    std::map<std::string, SharedCheckpoint> shared_checkpoints;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
     std::map<TopicPartition, std::unique_ptr<LogMove>> moves;
     /// Of moves that ended without erasing: copies for the next start, and what a failed directory has.
     std::vector<std::unique_ptr<Log>> rests;
-    /// While discard_log deletes them, or for good if their directory fails.
+    /// Not served: while they are deleted, set aside or restored, or for good if that fails.
     std::list<std::unique_ptr<Log>> discarded;
     Event move_ended{ports.runtime};
     Budget loads{ports.runtime, kMaxLoads};
@@ -58,8 +87,16 @@ struct StoreParts {
     }
     Task<Result<std::unique_ptr<Log>>> load(ShardDirectory& host,
                                             FoundLog found,
-                                            std::optional<LogConfig> config);
+                                            std::optional<LogConfig> config,
+                                            std::optional<std::string> folder = {});
     Task<Status> remove_folder(std::string path);
+    /// Whether an attempt met a full disk, and is to be repeated now.
+    Task<bool> should_retry(Status attempt);
+    Task<Status> prepare_to_keep(LogInstance& log, KeptLog kept);
+    // These set the log aside as `kept`, or delete it. They reset `kept` if there is no space for it.
+    Task<Result<std::optional<std::string>>> erase(LogInstance& log, std::optional<KeptLog>& kept);
+    Task<Status> remove(Log& log, std::optional<KeptLog>& kept);
+    Task<Status> remove(FoundLog found, std::optional<KeptLog>& kept);
 };
 
 namespace {
@@ -123,11 +160,13 @@ Task<> carry_out(StoreParts& store, LogMove& move) {
 
 Task<Result<std::unique_ptr<Log>>> StoreParts::load(ShardDirectory& host,
                                                     FoundLog found,
-                                                    std::optional<LogConfig> config) {
+                                                    std::optional<LogConfig> config,
+                                                    std::optional<std::string> folder) {
     if (!loads.try_take(1)) CO_TRY_STATUS(co_await loads.take(1));
-    auto log = std::make_unique<Log>(std::make_unique<LogInstance>(
-        identity_of(found.name, found.topic_id, host, log_directory_name(found.name)),
-        config.value_or(kKeepEverything), host));
+    auto log = std::make_unique<Log>(
+        std::make_unique<LogInstance>(identity_of(found.name, found.topic_id, host,
+                                                  folder.value_or(log_directory_name(found.name))),
+                                      config.value_or(kKeepEverything), host));
     const Status loaded = co_await load_log(log->instance(), std::move(found), config.has_value());
     loads.give_back(1);
     CO_TRY_STATUS(loaded);
@@ -187,6 +226,7 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
             std::make_unique<ShardDirectory>(shard, served, sharing, *parts_->cleaner_pool);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
+        parts_->shared_checkpoints.try_emplace(served.path, opened);
         CO_TRY_STATUS(co_await opened.open());
     }
     co_return Status();
@@ -225,12 +265,48 @@ Result<Log*> LogStore::create_log(const NewLog& wanted) {
     return created;
 }
 
-Task<Status> LogStore::delete_log(Log& log) {
+Task<bool> StoreParts::should_retry(Status attempt) {
+    if (attempt || attempt.error().code != ErrorCode::no_space || is_stopping) co_return false;
+    (void)co_await ports.runtime.sleep_for(settings.disk_interval);
+    co_return true;
+}
+
+Task<Status> StoreParts::prepare_to_keep(LogInstance& log, KeptLog kept) {
+    const auto taken = co_await ports.files.status(kept_path(kept));
+    if (taken && kept.reason == KeepReason::unexplained)
+        co_return fail(ErrorCode::already_exists, kept_path(kept) + " already exists");
+    if (taken) CO_TRY_STATUS(co_await remove_kept_log(ports.files, kept));
+    CO_TRY_STATUS(co_await write_manifest(log, kept));
+    co_return co_await shared_checkpoints.at(kept.log_dir).run();
+}
+
+Task<Result<std::optional<std::string>>> StoreParts::erase(LogInstance& log,
+                                                           std::optional<KeptLog>& kept) {
+    while (kept) {
+        kept->log_dir = log.directory().path();
+        const Status ready = co_await prepare_to_keep(log, *kept);
+        CO_TRY_STATUS(log.state().usable());
+        if (ready) co_return co_await erase_log(log, kept_folder_name(*kept));
+        if (kept->reason == KeepReason::deleted) {
+            // A replay must not take the unsynced folder for a kept one.
+            const Status revoked =
+                co_await remove_manifest(ports.files, log.state().identity().path, kept->reason);
+            if (!revoked && revoked.error().code != ErrorCode::no_space)
+                co_return std::unexpected(revoked.error());
+            kept.reset();
+        } else {
+            const bool again = co_await should_retry(ready);
+            if (!again) co_return std::unexpected(ready.error());
+        }
+    }
+    co_return co_await erase_log(log);
+}
+
+Task<Status> StoreParts::remove(Log& log, std::optional<KeptLog>& kept) {
     const TopicPartition name = log.name();
-    co_await cancel_move(name);
     LogInstance& own = log.instance();
     CO_TRY_STATUS(own.state().usable());
-    for (const auto& rest : parts_->rests) {
+    for (const auto& rest : rests) {
         if (rest->name() != name || rest->instance().state().is_copy()) continue;
         // Without this one nothing would tell the next start that it is not the log.
         co_return fail(
@@ -238,29 +314,94 @@ Task<Status> LogStore::delete_log(Log& log) {
             fmt::format("{} was moved from {}, which failed before the old copy could be deleted",
                         own.state().identity().path, rest->log_dir()));
     }
-    CO_TRY(const auto gone, co_await erase_log(own));
-    parts_->logs.erase(name);
+    CO_TRY(const auto gone, co_await erase(own, kept));
+    logs.erase(name);
     if (!gone) co_return Status();
-    co_return co_await parts_->remove_folder(*gone);
+    co_return co_await remove_folder(*gone);
+}
+
+Task<Status> StoreParts::remove(FoundLog found, std::optional<KeptLog>& kept) {
+    CO_TRY(ShardDirectory* const host, directory(found.log_dir));
+    if (host->context().error()) co_return std::unexpected(*host->context().error());
+    const auto open = logs.find(found.name);
+    if (open != logs.end() && open->second->log_dir() == found.log_dir)
+        co_return fail(ErrorCode::already_exists, "its folder is in use");
+    auto loading = load(*host, found, {});
+    CO_TRY(std::unique_ptr<Log> log, co_await std::move(loading));
+    LogInstance& own = log->instance();
+    const auto place = discarded.insert(discarded.end(), std::move(log));
+    own.state().finish_loading();
+    host->add(own);
+    CO_TRY_STATUS(own.state().usable());
+    CO_TRY(const auto gone, co_await erase(own, kept));
+    discarded.erase(place);
+    if (!gone) co_return Status();
+    co_return co_await remove_folder(*gone);
+}
+
+Task<Status> LogStore::delete_log(Log& log) {
+    co_await cancel_move(log.name());
+    std::optional<KeptLog> nothing;
+    co_return co_await parts_->remove(log, nothing);
 }
 
 Task<Status> LogStore::discard_log(FoundLog found) {
-    CO_TRY(ShardDirectory* const directory, parts_->directory(found.log_dir));
-    if (directory->context().error()) co_return std::unexpected(*directory->context().error());
-    const auto open = parts_->logs.find(found.name);
-    if (open != parts_->logs.end() && open->second->log_dir() == found.log_dir)
-        co_return fail(ErrorCode::already_exists, "its folder is in use");
-    auto loading = parts_->load(*directory, found, {});
-    CO_TRY(std::unique_ptr<Log> log, co_await std::move(loading));
-    LogInstance& own = log->instance();
-    const auto place = parts_->discarded.insert(parts_->discarded.end(), std::move(log));
-    own.state().finish_loading();
-    directory->add(own);
-    CO_TRY_STATUS(own.state().usable());
-    CO_TRY(const auto gone, co_await erase_log(own));
+    std::optional<KeptLog> nothing;
+    co_return co_await parts_->remove(std::move(found), nothing);
+}
+
+Task<Result<KeptLog>> LogStore::set_aside(Log& log, KeptLog kept) {
+    co_await cancel_move(log.name());
+    std::optional<KeptLog> result = std::move(kept);
+    CO_TRY_STATUS(co_await parts_->remove(log, result));
+    if (!result) co_return fail(ErrorCode::no_space, "the disk is full, so it was deleted");
+    co_return *std::move(result);
+}
+
+Task<Result<KeptLog>> LogStore::set_aside(FoundLog found, KeptLog kept) {
+    std::optional<KeptLog> result = std::move(kept);
+    CO_TRY_STATUS(co_await parts_->remove(std::move(found), result));
+    if (!result) co_return fail(ErrorCode::no_space, "the disk is full, so it was deleted");
+    co_return *std::move(result);
+}
+
+/// The catalogue has the log before its folder has the name, so that no start takes the entry of an
+/// earlier log with that name for it.
+Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
+    CO_TRY(ShardDirectory* const host, parts_->directory(kept.log_dir));
+    if (host->context().error()) co_return std::unexpected(*host->context().error());
+    FileSystem& files = parts_->ports.files;
+    const auto taken = co_await files.status(join_path(kept.log_dir, log_directory_name(name)));
+    if (taken || parts_->logs.contains(name))
+        co_return fail(ErrorCode::already_exists, log_directory_name(name) + " already exists");
+    CO_TRY(KeptContent content, co_await read_kept_log(files, kept));
+    if (kept.reason == KeepReason::unexplained) {
+        // It may have been set aside under a new topic id.
+        CO_TRY_STATUS(
+            co_await replace_file(files, join_path(kept_path(kept), kPartitionMetadataFile),
+                                  Buffer::copy_of(partition_metadata_text(kept.topic_id))));
+    }
+    content.log.name = name;
+    auto loading = parts_->load(*host, std::move(content.log), {}, kept_folder_name(kept));
+    CO_TRY(std::unique_ptr<Log> loaded, co_await std::move(loading));
+    Log& log = *loaded;
+    const auto place = parts_->discarded.insert(parts_->discarded.end(), std::move(loaded));
+    log.instance().state().finish_loading();
+    log.instance().state().set_move_role(MoveRole::copy);
+    host->add(log.instance());
+    log.instance().files().folder().request_sync();
+    Status done;
+    for (bool again = true; again;) {
+        done = co_await parts_->shared_checkpoints.at(kept.log_dir).run();
+        again = co_await parts_->should_retry(done);
+    }
+    if (done) done = co_await rename_restored(log.instance(), kept.reason);
+    // The log stays loaded, so the caller must not try again.
+    if (!done) co_return fail(ErrorCode::kafka_storage_error, done.error().detail);
+    const bool is_new = parts_->logs.emplace(name, std::move(*place)).second;
+    CHECK(is_new, "the caller has the name to itself");
     parts_->discarded.erase(place);
-    if (!gone) co_return Status();
-    co_return co_await parts_->remove_folder(*gone);
+    co_return &log;
 }
 
 Log* LogStore::find(const TopicPartition& name) const {

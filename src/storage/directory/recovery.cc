@@ -8,6 +8,7 @@
 #include "ottla/fan_out.h"
 #include "records/batch.h"
 #include "storage/directory/direct_check.h"
+#include "storage/directory/kept_folder.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/journal/pending_replay.h"
 #include "storage/segment/atomic_file.h"
@@ -171,6 +172,7 @@ Status Recovery::note(const JournalEntry& entry, const Stand& stand) {
         return fail(ErrorCode::corrupt, "a journal entry has an invalid partition directory name");
     }
     if (entry.kind == EntryKind::declare) {
+        log.id = entry.instance;
         log.journal_id = stand.journal_id;
         log.log = entry.log;
         log.topic_id = entry.topic_id;
@@ -252,7 +254,9 @@ void Recovery::name_directory(Instance& log, const std::string& name) const {
 Task<Status> Recovery::prepare(Instance& log) {
     if (log.erasing) {
         if (log.erased) co_return Status();
-        const std::string gone = join_path(directory_, deleted_directory_name(log.log, 0));
+        CO_TRY(const auto kept, co_await find_kept_name(files_, log.path, log.id));
+        const std::string gone =
+            join_path(directory_, kept.value_or(deleted_directory_name(log.log, 0)));
         const Status renamed = co_await files_.rename(log.path, gone);
         if (!renamed && renamed.error().code != ErrorCode::not_found) co_return renamed;
         log.erased = true;

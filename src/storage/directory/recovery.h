@@ -99,6 +99,7 @@ private:
         uint32_t written_to = 0;
     };
     struct Instance {
+        uint64_t id = 0;
         uint64_t journal_id = 0;
         TopicPartition log;
         Uuid topic_id;

@@ -9,7 +9,8 @@
 
 namespace ottla::storage {
 
-Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance) {
+Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance,
+                                                   std::optional<std::string> kept_name) {
     LogState& log = instance.state();
     DirectoryContext& home = log.directory();
     const LogIdentity& identity = log.identity();
@@ -25,11 +26,11 @@ Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance) {
     // Everybody in front has had it; nobody comes behind.
     CO_TRY_STATUS(co_await instance.files().queue().take());
     log.drop_backlog();
-    std::string gone =
-        join_path(home.path(), deleted_directory_name(identity.name, identity.instance));
+    std::string gone = join_path(
+        home.path(), kept_name.value_or(deleted_directory_name(identity.name, identity.instance)));
     if (folder.exists()) {
         Status renamed = co_await home.files().rename(identity.path, gone);
-        if (!renamed && renamed.error().code == ErrorCode::no_space) {
+        if (!renamed && renamed.error().code == ErrorCode::no_space && gone.ends_with("-delete")) {
             // Not even room for a name. In place, then; a crash in the middle does it again.
             renamed = co_await remove_log_directory(home.files(), identity.path);
         }
@@ -44,7 +45,7 @@ Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance) {
     const uint64_t last = erased.sequence;
     entries.effect_done(erased);
     CO_TRY_STATUS(co_await entries.wait_durable(last));
-    if (!folder.exists()) co_return std::nullopt;
+    if (!folder.exists() || kept_name) co_return std::nullopt;
     co_return gone;
 }
 

@@ -10,6 +10,8 @@
 namespace ottla::storage {
 
 /// Returns the new name of the log's folder, if it had one. The caller destroys the log, and then removes that folder.
-Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance);
+/// With `kept_name` the folder gets that name and stays, and nothing is returned.
+Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance,
+                                                   std::optional<std::string> kept_name = {});
 
 }  // namespace ottla::storage

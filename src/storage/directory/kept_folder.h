@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// The folder of a kept log (kept_log.h). Its manifest is a catalogue with one entry: what the
+// directory's own catalogues forget about the log.
+//
+// Invariants: the records and the manifest are durable before the journal has the log's `erase`
+// entry. A folder loses its manifest durably before it loses any other file.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "ottla/file.h"
+#include "storage/directory/kept_log.h"
+#include "storage/load/found_log.h"
+
+namespace ottla::storage {
+
+class LogInstance;
+
+std::string kept_folder_name(const KeptLog& log);
+std::string kept_path(const KeptLog& log);
+/// Nothing for any other folder, including one that only waits to be removed.
+std::optional<KeptLog> parse_kept_folder(const std::string& log_dir, std::string_view folder);
+
+/// Flushes a log that takes no more appends, and writes its manifest. The next checkpoint syncs both.
+Task<Status> write_manifest(LogInstance& log, KeptLog kept);
+/// For the replay of an `erase` entry: the name for the folder, if that instance was being set aside.
+Task<Result<std::optional<std::string>>> find_kept_name(FileSystem& files,
+                                                        std::string path,
+                                                        uint64_t instance);
+
+struct KeptContent {
+    /// Without an intact manifest it has no `end`, and loading scans all segments.
+    FoundLog log;
+    uint64_t bytes = 0;
+    WallTime since = kNoTimestamp;
+};
+/// not_found if the folder is gone, or its removal has begun.
+Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept);
+/// Gives the folder of a log that was loaded from it the log's own name. A catalogue must have the log.
+Task<Status> rename_restored(LogInstance& log, KeepReason reason);
+Task<Status> remove_manifest(FileSystem& files, std::string folder, KeepReason reason);
+Task<Status> remove_kept_log(FileSystem& files, KeptLog kept);
+
+}  // namespace ottla::storage
