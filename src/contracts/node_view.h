@@ -5,15 +5,19 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "config/listener_protection.h"
 #include "health/node.h"
 #include "ottla/task.h"
+#include "protocol/describe_log_dirs.h"
 
 namespace ottla::broker {
 
 /// By listener name.
 using Protections = std::map<std::string, ListenerProtectionPtr, std::less<>>;
+
+using TrashListing = std::vector<protocol::DescribeLogDirsResponse::OttlaTrashTopic>;
 
 class NodeView {
 public:
@@ -22,6 +26,8 @@ public:
     [[nodiscard]] virtual Task<health::NodeState> state() const = 0;
     /// The listeners can change while the node runs.
     [[nodiscard]] virtual Protections protections() const = 0;
+    /// Unless `held` is zero, only that topic, which then withstands disk pressure for a while.
+    [[nodiscard]] virtual Task<TrashListing> trash(Uuid held) const = 0;
 
 protected:
     ~NodeView() = default;

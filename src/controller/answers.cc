@@ -12,6 +12,7 @@
 #include "controller/quotas.h"
 #include "controller/reassignments.h"
 #include "controller/scram_credentials.h"
+#include "controller/trash.h"
 #include "protocol/api_table.h"
 
 namespace ottla::controller {
@@ -27,6 +28,7 @@ struct Circumstances {
     MutationQuotas& quotas;
     int16_t version;
     Instant now;
+    WallTime wall_time;
 };
 
 // The first versions that know THROTTLING_QUOTA_EXCEEDED (KIP-599).
@@ -37,6 +39,7 @@ constexpr int16_t kPartitionsRefused = 3;
 Decision<protocol::CreateTopicsResponse> decide_one(const Controller& controller,
                                                     const protocol::CreateTopicsRequest& request,
                                                     const Circumstances& at) {
+    if (is_undelete(request)) return undelete_topic(controller, request);
     std::vector<Uuid> ids;
     for (size_t i = 0; i < request.topics.size(); ++i) ids.push_back(at.ids.next_id());
     auto decision = controller.create_topics(request, ids);
@@ -50,6 +53,7 @@ Decision<protocol::DeleteTopicsResponse> decide_one(const Controller& controller
     auto decision = controller.delete_topics(request);
     keep_to(at.quotas.budget_of(at.asker, at.version >= kDeletionsRefused, at.now),
             controller.image(), decision);
+    record_deletions(controller, request, at.wall_time, decision);
     return decision;
 }
 
@@ -276,12 +280,13 @@ Result<EncodedDecision> decide(Controller& controller,
                                Offset next_offset,
                                IdSource& ids,
                                MutationQuotas& quotas,
-                               Instant now) {
+                               Instant now,
+                               WallTime wall_time) {
     if (uses_sessions(ask.key)) controller.sessions().advance(now);
     for (const Row& one : kRows) {
         if (one.key == ask.key) {
             return one.decide(controller, ask,
-                              {ask.asker, next_offset, ids, quotas, ask.version, now});
+                              {ask.asker, next_offset, ids, quotas, ask.version, now, wall_time});
         }
     }
     return fail(ErrorCode::unsupported_version,

@@ -46,6 +46,7 @@ Result<EncodedDecision> decide(Controller& controller,
                                Offset next_offset,
                                IdSource& ids,
                                MutationQuotas& quotas,
-                               Instant now);
+                               Instant now,
+                               WallTime wall_time);
 
 }  // namespace ottla::controller

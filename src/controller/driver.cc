@@ -18,6 +18,7 @@
 #include "controller/permits.h"
 #include "controller/refusal.h"
 #include "controller/scram_credentials.h"
+#include "controller/trash.h"
 #include "metadata/changes.h"
 #include "metadata/features.h"
 #include "ottla/check.h"
@@ -199,6 +200,7 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
         records = bootstrap_.unlogged(*published_);
     } else {
         CO_TRY_STATUS(add_first_users(records));
+        records.insert(records.end() - 1, default_trash_retention());
         const std::string mode = options_.settings.text(setting::kOttlaBalancerInitialMode);
         if (mode != "off" && !options_.settings.is_set(setting::kOttlaBalancerMode)) {
             records.insert(records.end() - 1,
@@ -234,7 +236,8 @@ Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
             continue;
         }
         const Instant due =
-            std::min(upkeep_.due(controller_, now), max_idle ? idle_since + *max_idle : kNever);
+            std::min({upkeep_.due(controller_, now), upkeep_.trash_due(controller_),
+                      max_idle ? idle_since + *max_idle : kNever});
         auto news = brokers_changed_.wait();
         (void)co_await with_deadline(ports_.runtime, news, due);
     }
@@ -498,7 +501,7 @@ void ControllerDriver::publish(Publication next) {
     begins_with_snapshot_ = has_large_delta_ = false;
     const metadata::ImagePtr before = std::exchange(published_, std::move(next.image));
     metadata::MetadataChanges& changes = next.changes;
-    if (!changes.brokers.empty()) brokers_changed_.notify_all();
+    if (!changes.brokers.empty() || !changes.configs.empty()) brokers_changed_.notify_all();
     tell_of_brokers(*before, changes);
     if (balancer_) balancer_->published(changes);
     listener_.published(published_, std::move(changes));

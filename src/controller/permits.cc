@@ -6,6 +6,7 @@
 #include "base/settings/balancer.h"
 #include "controller/refusal.h"
 #include "controller/request_summary.h"
+#include "controller/trash.h"
 #include "protocol/add_raft_voter.h"
 #include "protocol/allocate_producer_ids.h"
 #include "protocol/alter_configs.h"
@@ -84,6 +85,11 @@ struct Judge {
 void withhold(const Judge& judge,
               protocol::CreateTopicsRequest& request,
               protocol::CreateTopicsResponse& refused) {
+    if (is_undelete(request)) {
+        if (!judge.allows_cluster(Operation::alter))
+            refused = refuse(std::exchange(request, {}), not_authorized(ResourceType::cluster));
+        return;
+    }
     if (judge.allows_cluster(Operation::create, Audited::if_allowed)) return;
     protocol::CreateTopicsRequest out;
     std::erase_if(request.topics, [&](const auto& topic) {
@@ -116,6 +122,11 @@ bool withhold_topic(const Judge& judge,
 void withhold(const Judge& judge,
               protocol::DeleteTopicsRequest& request,
               protocol::DeleteTopicsResponse& refused) {
+    if (!request.ottla_purge.empty()) {
+        if (!judge.allows_cluster(Operation::alter))
+            refused = refuse(std::exchange(request, {}), not_authorized(ResourceType::cluster));
+        if (request.topics.empty()) return;
+    }
     if (judge.allows_cluster(Operation::remove, Audited::if_allowed)) return;
     std::erase_if(request.topic_names, [&](const std::string& name) {
         return withhold_topic(judge, name, {}, refused);

@@ -215,6 +215,14 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         if (is_cluster_large()) copy.emplace(controller_.copy_for_elections());
         auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
         step.records = co_await run_on_worker(runtime_, next, copy.has_value());
+        if (step.records.empty() && maintenance.trash_due(controller_) <= now) {
+            // It reads only the image and the settings, which the lock protects.
+            auto expire = [&, wall_time = runtime_.wall_time()] {
+                return maintenance.expire_trash(controller_, now, wall_time);
+            };
+            const bool is_long = controller_.image().configs.size() > max_inline_records_;
+            step.records = co_await run_on_worker(runtime_, expire, is_long);
+        }
     }
     Result<bool> written = co_await write(step, epoch);
     lock_.give_back(1);
@@ -250,8 +258,9 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
     if (is_about_tokens(request.key)) {
         co_return decide_token(on, request, ids.next_id(), runtime_.wall_time());
     }
-    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
-        return decide(on, request, next_offset, ids, quotas_, now);
+    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now(),
+                wall_time = runtime_.wall_time()] {
+        return decide(on, request, next_offset, ids, quotas_, now, wall_time);
     };
     co_return co_await run_on_worker(runtime_, run, on_worker);
 }

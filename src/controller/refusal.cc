@@ -23,6 +23,9 @@ protocol::DeleteTopicsResponse refuse(const protocol::DeleteTopicsRequest& reque
     for (const auto& topic : request.topics) {
         response.responses.push_back({topic.name, topic.topic_id, wire_code(why.code), why.detail});
     }
+    for (const Uuid& id : request.ottla_purge) {
+        response.responses.push_back({std::nullopt, id, wire_code(why.code), why.detail});
+    }
     for (const std::string& name : request.topic_names) {
         response.responses.push_back({name, {}, wire_code(why.code), why.detail});
     }

@@ -5,6 +5,7 @@
 
 #include "audit/event.h"
 #include "base/uuid.h"
+#include "metadata/trash.h"
 #include "protocol/alter_client_quotas.h"
 #include "protocol/alter_configs.h"
 #include "protocol/alter_user_scram_credentials.h"
@@ -49,11 +50,22 @@ private:
         }
     }
 
+    [[nodiscard]] std::string trashed(const Uuid& id) const {
+        const auto deleted = metadata::TrashEntry(image_, id).deleted();
+        return deleted ? fmt::format("{} ({})", deleted->name, to_string(id)) : to_string(id);
+    }
+
     void describe(const protocol::CreateTopicsRequest& request) {
-        for (const auto& topic : request.topics) add(topic.name);
+        for (const auto& topic : request.topics) {
+            add(topic.ottla_undelete_id.is_zero()
+                    ? topic.name
+                    : fmt::format("undelete {} as {}{}", trashed(topic.ottla_undelete_id),
+                                  topic.name, topic.ottla_accept_loss ? ", accepting loss" : ""));
+        }
     }
     void describe(const protocol::DeleteTopicsRequest& request) {
         for (const std::string& name : request.topic_names) add(name);
+        for (const Uuid& id : request.ottla_purge) add("purge " + trashed(id));
         for (const auto& topic : request.topics) {
             const metadata::TopicPtr known = image_.topic(topic.topic_id);
             add(topic.name.value_or(known ? known->name : to_string(topic.topic_id)));

@@ -10,6 +10,7 @@
 #include "base/interval.h"
 #include "base/settings/replication.h"
 #include "controller/placement.h"
+#include "controller/trash.h"
 #include "metadata/extensions.h"
 
 namespace ottla::controller {
@@ -214,6 +215,24 @@ MetadataRecords Upkeep::next(const Controller& controller, Instant now) {
     // A full batch may have left some.
     if (records.size() < kMaxRecordsPerRequest) balanced_ = now;
     return records;
+}
+
+MetadataRecords Upkeep::expire_trash(const Controller& controller,
+                                     Instant now,
+                                     WallTime wall_time) {
+    constexpr int64_t kMaxWaitMs = 600'000;  // The wall clock may step.
+    TrashExpiry expiry = ottla::controller::expire_trash(controller, wall_time);
+    trash_configs_ = controller.image().configs;
+    trash_checked_ = now;
+    const int64_t wait = std::clamp<int64_t>(expiry.next.value() - wall_time.value(), 0, kMaxWaitMs);
+    next_expiry_ = expiry.next == TrashExpiry().next ? kNever : now + std::chrono::milliseconds(wait);
+    return std::move(expiry.records);
+}
+
+Instant Upkeep::trash_due(const Controller& controller) const {
+    const Instant earliest = trash_checked_ + std::chrono::seconds(1);
+    const bool is_unchanged = trash_configs_.is_same(controller.image().configs);
+    return is_unchanged ? std::max(next_expiry_, earliest) : earliest;
 }
 
 Instant Upkeep::due(const Controller& controller, Instant now) const {

@@ -8,6 +8,7 @@
 //              replicas lead again, and leaders are found that had to wait for a topic's own setting
 //   return     unless that interval is set: a broker that has been live for some seconds gets its leaderships back as
 //              its replicas come into sync. One that keeps failing waits for the interval
+//   trash      deleted topics expire (trash.h)
 //
 // The driver calls `next` after everything that could make a difference and when `due` has come, writes what it
 // says and calls again, until there is nothing left to do.
@@ -35,6 +36,11 @@ public:
                                                              Instant now);
     /// kNever: not before something happens.
     [[nodiscard]] Instant due(const Controller& controller, Instant now) const;
+    /// A step of its own, because it needs the wall clock.
+    [[nodiscard]] std::vector<protocol::MetadataRecord> expire_trash(const Controller& controller,
+                                                                     Instant now,
+                                                                     WallTime wall_time);
+    [[nodiscard]] Instant trash_due(const Controller& controller) const;
 
 private:
     struct Return {
@@ -55,6 +61,10 @@ private:
     Instant balanced_{};
     std::map<BrokerId, Return> returns_;
     Instant next_return_check_ = kNever;
+    /// Of the last look at the trash.
+    decltype(metadata::MetadataImage::configs) trash_configs_;
+    Instant trash_checked_{};
+    Instant next_expiry_ = kNever;
 };
 
 /// Reassignments of those whose partitions have fewer replicas than configured, as far as live brokers allow.

@@ -125,6 +125,14 @@ std::vector<Condition> NodeState::conditions() const {
                                        foreign_controller.value(), extension_setting),
                            "upgrade that controller, or unset that setting"));
     }
+    if (unexplained_logs.count > 0) {
+        found.push_back(make_condition(
+            "storage", Verdict::good,
+            fmt::format("{} log(s) were set aside, because the metadata does not explain them: {}",
+                        unexplained_logs.count, unexplained_logs.text()),
+            "`ottla topic trash` lists them; adopt them with `ottla topic undelete`, or remove "
+            "them with `ottla topic purge`"));
+    }
     warn_if(uncleanable_partitions, "partitions whose compaction fails",
             "see its log lines that start with `log cleaner:`");
     warn_if(retention_blocked_partitions,

@@ -40,10 +40,16 @@ TopicChange change_of(TopicPtr before, TopicPtr after) {
 
 }  // namespace
 
+void add_topic_changes(TopicPtr before, TopicPtr after, MetadataChanges& changes) {
+    if (before && after && before->name != after->name)
+        changes.topics.push_back(change_of(std::exchange(before, nullptr), nullptr));
+    changes.topics.push_back(change_of(std::move(before), std::move(after)));
+}
+
 MetadataChanges changes_between(const MetadataImage& before, const MetadataImage& after) {
     MetadataChanges changes;
     compare(before.topics_by_id, after.topics_by_id, [&](const Uuid& id) {
-        changes.topics.push_back(change_of(before.topic(id), after.topic(id)));
+        add_topic_changes(before.topic(id), after.topic(id), changes);
     });
     compare(before.brokers, after.brokers, [&](BrokerId id) { changes.brokers.insert(id); });
     compare(before.configs, after.configs,

@@ -13,6 +13,9 @@
 
 namespace ottla::metadata {
 
+/// A topic that was deleted and undeleted under another name appears as a deletion and a creation.
+void add_topic_changes(TopicPtr before, TopicPtr after, MetadataChanges& changes);
+
 MetadataChanges changes_between(const MetadataImage& before, const MetadataImage& after);
 
 /// About how many entries of `before` are not shared with `after`, and so are freed with it.

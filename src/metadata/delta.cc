@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/uuid.h"
+#include "metadata/changes.h"
 #include "ottla/check.h"
 #include "protocol/metadata_frame.h"
 
@@ -316,12 +317,12 @@ MetadataChanges MetadataDelta::changes() const {
     for (const Uuid& id : touched_topics_) {
         TopicChange change{before_.topic(id), after_.topic(id), {}};
         if (change.before == nullptr && change.after == nullptr) continue;
-        if (change.after == nullptr) {
-            for (const auto& [index, partition] : change.before->partitions) {
-                change.partitions.push_back(index);
-            }
-        } else if (const auto touched = touched_partitions_.find(id);
-                   touched != touched_partitions_.end()) {
+        if (!change.after || (change.before && change.before->name != change.after->name)) {
+            add_topic_changes(change.before, change.after, changes);
+            continue;
+        }
+        if (const auto touched = touched_partitions_.find(id);
+            touched != touched_partitions_.end()) {
             change.partitions.assign(touched->second.begin(), touched->second.end());
         }
         changes.topics.push_back(std::move(change));

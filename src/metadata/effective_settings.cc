@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "base/listener_settings.h"
+#include "base/settings/logs.h"
 #include "metadata/balancer_state.h"
+#include "metadata/trash.h"
 
 namespace ottla::metadata {
 namespace {
@@ -89,6 +91,11 @@ EffectiveSettings::EffectiveSettings(Settings configured, BrokerId self)
 
 EffectiveSettings EffectiveSettings::at(const MetadataImage& image) const {
     EffectiveSettings next(configured_, self_);
+    if (const std::string* const retention =
+            image.config_value(ResourceType::topic, kTrashDefaults, kTrashDefaultRetention)) {
+        (void)next.merged_.set(setting::kOttlaTrashRetentionMs.name, *retention,
+                               Settings::Source::default_value);
+    }
     next.take(Scope::all_brokers, image.config(ResourceType::broker, ""),
               dynamic(Scope::all_brokers));
     next.take(Scope::this_broker, image.config(ResourceType::broker, fmt::to_string(self_.value())),
@@ -101,6 +108,7 @@ EffectiveSettings EffectiveSettings::at(const MetadataImage& image) const {
 
 bool EffectiveSettings::are_touched_by(const std::set<ConfigResource>& changed) const {
     return changed.contains({ResourceType::broker, ""}) ||
+           changed.contains({ResourceType::topic, std::string(kTrashDefaults)}) ||
            changed.contains({ResourceType::broker, fmt::to_string(self_.value())});
 }
 

@@ -9,5 +9,6 @@ ottla_module(node PROTOCOL COLD
         membership/address_check.cc membership/membership.cc
         membership/node_registration.cc membership/quorum_watch.cc membership/registrations.cc membership/stall_watch.cc
         membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
+    UNIT partitions/trash.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc
         listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc)

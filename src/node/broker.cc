@@ -178,6 +178,7 @@ private:
             if (!report.voters.empty() && std::ranges::none_of(report.voters, is_same))
                 state.ignored_voters.add(std::to_string(voter.key.id.value()));
         }
+        state.unexplained_logs = node_->trash().unexplained();
         state.listeners_without_keys = controller_server_->listeners_without_keys();
         co_return state;
     }
@@ -221,6 +222,9 @@ private:
         co_return state;
     }
     broker::Protections protections() const override { return listeners_->protections(); }
+    Task<broker::TrashListing> trash(Uuid held) const override {
+        return on_control(node_->trash().list(held));
+    }
 
     broker::NodeFacts facts_;
     std::vector<Ports> ports_;

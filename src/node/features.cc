@@ -58,7 +58,7 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& calls = shard.add<console::Calls>(frontend, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
-    shard.add<broker::Administration>(frontend, replicas, forwarded, health);
+    shard.add<broker::Administration>(frontend, replicas, forwarded, health, node);
     return {frontend, produce};
 }
 

@@ -63,6 +63,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     }
     CO_TRY_STATUS(co_await storage_.serve(found.log_dirs_of(facts_.id)));
     partitions_.found(directories.logs(), directories.copies(), directories.served());
+    partitions_.trash().found(directories.kept_logs(), directories.served());
     co_return Status();
 }
 
@@ -113,15 +114,16 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     Runtime& runtime = lifecycle_.runtime();
     CO_TRY_STATUS(partitions_.inventory().refuse_tiered_logs(*quorum_.image()));
     CO_TRY_STATUS(co_await metadata_.wait_for_lost_logs());
-    // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
-    const bool is_known = quorum_.image()->broker(facts_.id) != nullptr;
+    partitions_.inventory().set_evidence(quorum_.deletion_evidence());
     if (facts_.is_broker) {
-        const bool lacks_logs = partitions_.inventory().report_missing(
-            *quorum_.image(), storage_.directories().absent_logs());
+        std::vector<storage::FoundLog> absent = storage_.directories().absent_logs();
+        std::erase_if(absent, [this](const storage::FoundLog& log) {
+            return trash().directory_of({log.topic_id, log.name.partition}).has_value();
+        });
+        const bool lacks_logs = partitions_.inventory().report_missing(*quorum_.image(), absent);
         CO_TRY_STATUS(co_await registration_.register_broker(std::move(listeners), lacks_logs));
     }
     CO_TRY_STATUS(co_await metadata_.load_image());
-    if (is_known) partitions_.finish_deletions(quorum_.driver().found().topics());
     runtime.spawn(metadata_.run([this] { requests_.assign_misplaced(); }));
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(lifecycle_.retries()));
     runtime.spawn(watch_.log_outages());

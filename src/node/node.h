@@ -52,6 +52,7 @@ public:
 
     [[nodiscard]] Lifecycle& lifecycle() { return lifecycle_; }
     [[nodiscard]] NodeStorage& storage() { return storage_; }
+    [[nodiscard]] Trash& trash() { return partitions_.trash(); }
     [[nodiscard]] QuorumMember& quorum() { return quorum_; }
     [[nodiscard]] NodeRegistration& registration() { return registration_; }
     [[nodiscard]] broker::NodeReport report() const { return requests_.report(); }

@@ -24,6 +24,11 @@ Examples:
   replicate                raises all topics to three replicas, and min.insync.replicas to 2
   moves                    shows the moves in progress, and changes or removes their throttle
   --yes                    delete an internal topic without asking
+  trash                    lists deleted topics, and logs that the metadata does not explain
+  undelete, purge          makes one of them a topic again, or removes it for good
+  --id ID                  chooses among several with one name
+  --as NAME                restores it under another name
+  --accept-loss            also if a partition has no complete replica
 
 Examples:
   $ ottla topic create orders --partitions 6 --config retention.ms=86400000
@@ -201,7 +206,7 @@ Examples:
   orphans             delete the remote objects that the running cluster does not know
   FILE                a broker's configuration, for the store and its credentials
   --older-than TIME   keep newer objects: a time, a span such as 7d, or now; default: 1h
-  --unknown-topics    also delete the segments of topics that the cluster has no trace of
+  --unknown-topics    also delete the objects of topics that the cluster has no trace of
 
 Examples:
   $ ottla storage close ./ottla-data

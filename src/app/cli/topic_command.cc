@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla topic create|list|describe|alter|delete; topic_moves.cc has the rest
+// ottla topic create|list|describe|alter|delete; topic_moves.cc and topic_trash.cc have the rest
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,6 +10,7 @@
 #include "app/cli/moving.h"
 #include "app/cli/partition_states.h"
 #include "app/cli/take_survey.h"
+#include "app/cli/topic_trash.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "base/json_writer.h"
@@ -232,6 +233,8 @@ Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
             return fail(ErrorCode::invalid_argument, "topic delete requires a topic name");
         return remove;
     }
+    TRY(auto trash, read_trash_command(verb, arguments));
+    if (trash) return trash;
     TRY(auto moving, read_moving(verb, arguments));
     if (moving) return moving;
     return fail(ErrorCode::invalid_argument, std::string(kTopicUsage));

@@ -4,6 +4,7 @@
 #include "base/settings/topic.h"
 
 #include "base/settings/tables.h"
+#include "base/settings/trash.h"
 
 namespace ottla::setting {
 
@@ -44,7 +45,7 @@ constexpr Setting kRows[] = {
      "removal."},
     {topic_setting::kErrorsDeadletterqueueGroupEnable, boolean, "false", "", kDynamic,
      "Whether share groups may use this topic as their dead-letter topic."},
-    {"file.delete.delay.ms", int64, "60000", "0..", kDynamic,
+    {topic_setting::kFileDeleteDelayMs, int64, "60000", "0..", kDynamic,
      "How long a deleted topic stays in the trash of an upgraded cluster, until "
      "ottla.trash.retention.ms is set. Single segments are unlinked immediately."},
     {topic_setting::kFlushMessages, int64, "9223372036854775807", "1..", kDynamic,

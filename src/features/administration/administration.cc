@@ -27,7 +27,8 @@ Administration::Administration(const Services& services,
                                server::Frontend& frontend,
                                const ReplicaStatus& replicas,
                                ConsoleCallServer& console,
-                               HealthReporter& health)
+                               HealthReporter& health,
+                               const NodeView& node)
     : Feature(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
@@ -35,7 +36,8 @@ Administration::Administration(const Services& services,
       log_moves_(services.log_moves),
       replicas_(replicas),
       console_(console),
-      health_(health) {
+      health_(health),
+      node_(node) {
     frontend.add_apis(*this, server::kDiscoveryApis);
     frontend.add_apis(*this, server::administration_apis());
     frontend.add_apis(*this, server::controller_apis());

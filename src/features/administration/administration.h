@@ -14,6 +14,7 @@ namespace ottla::broker {
 
 class ConsoleCallServer;
 class HealthReporter;
+class NodeView;
 
 class Administration final : public Feature {
 public:
@@ -21,7 +22,8 @@ public:
                    server::Frontend& frontend,
                    const ReplicaStatus& replicas,
                    ConsoleCallServer& console,
-                   HealthReporter& health);
+                   HealthReporter& health,
+                   const NodeView& node);
 
     [[nodiscard]] MetadataView& metadata() const { return metadata_; }
     [[nodiscard]] PartitionTable& partitions() const { return partitions_; }
@@ -30,6 +32,7 @@ public:
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
     [[nodiscard]] HealthReporter& health() const { return health_; }
+    [[nodiscard]] const NodeView& node() const { return node_; }
 
 private:
     MetadataView& metadata_;
@@ -39,6 +42,7 @@ private:
     const ReplicaStatus& replicas_;
     ConsoleCallServer& console_;
     HealthReporter& health_;
+    const NodeView& node_;
 };
 
 }  // namespace ottla::broker

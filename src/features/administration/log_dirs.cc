@@ -8,6 +8,7 @@
 
 #include "base/time_slice.h"
 #include "config/cordoned.h"
+#include "contracts/node_view.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "metadata/balancer_state.h"
@@ -156,6 +157,17 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
                                                        DescribeLogDirsRequest request) {
     constexpr int16_t kWithSpace = 4;
     DescribeLogDirsResponse response;
+    if (request.ottla_trash) {
+        const Uuid held = request.ottla_hold_id;
+        if (!held.is_zero() &&
+            !context.may_cluster(security::Operation::alter, Audited::if_denied)) {
+            response.error_code = to_wire(ErrorCode::cluster_authorization_failed);
+            co_return response;
+        }
+        auto list = [held](broker::Administration& first) { return first.node().trash(held); };
+        response.ottla_trash = co_await context.on(ShardIndex{0}, list);
+        response.ottla_has_trash = true;
+    }
     auto collect = [&request] { return wanted_by(request); };
     const Wanted wanted = co_await run_on_worker(context.runtime(), collect);
     std::map<std::string, DirectoryPicture> all = co_await picture_of_all(context);

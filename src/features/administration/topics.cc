@@ -39,8 +39,10 @@ void log_refusals(const Context& context, std::string_view what, const Results& 
                                             client_of(context), refused - kMaxNamedTopics));
 }
 
-/// Records are gone for good with a topic: who asked is kept for those who will look for them.
-void log_deletions(const Context& context, const protocol::DeleteTopicsResponse& response) {
+/// Names the client, for the operator who will look for the records.
+void log_deletions(const Context& context,
+                   std::string_view verb,
+                   const protocol::DeleteTopicsResponse& response) {
     size_t deleted = 0;
     std::string topics;
     for (const auto& result : response.responses) {
@@ -51,7 +53,7 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
     if (deleted == 0) return;
     if (deleted > kMaxNamedTopics) topics += fmt::format(" and {} more", deleted - kMaxNamedTopics);
     context.log(LogLevel::info,
-                fmt::format("deleted topic {1}, requested by {0}", client_of(context), topics));
+                fmt::format("{} topic {}, requested by {}", verb, topics, client_of(context)));
 }
 
 using CreatedTopic = protocol::CreateTopicsResponse::CreatableTopicResult;
@@ -64,7 +66,8 @@ void log_creation(const Context& context, const CreatedTopic& result) {
                                  ? ""
                                  : fmt::format(" with {} partition(s) and replication factor {}",
                                                topic->partitions.size(), first->replicas.size());
-    context.log(LogLevel::info, fmt::format("created topic {}{}, requested by {}",
+    const char* const verb = result.ottla_end_offsets.empty() ? "created" : "undeleted";
+    context.log(LogLevel::info, fmt::format("{} topic {}{}, requested by {}", verb,
                                             in_quotes(result.name), size, client_of(context)));
 }
 
@@ -102,7 +105,8 @@ Task<protocol::CreateTopicsResponse> handle_create_topics(Context context,
 
 Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
                                                           protocol::DeleteTopicsRequest request) {
-    if (!context.node().settings.flag(setting::kDeleteTopicEnable)) {
+    const bool only_purges = request.topics.empty() && !request.ottla_purge.empty();
+    if (!only_purges && !context.node().settings.flag(setting::kDeleteTopicEnable)) {
         const ErrorCode code =
             context.version() < 3 ? ErrorCode::invalid_request : ErrorCode::topic_deletion_disabled;
         co_return controller::refuse(request, {code,
@@ -114,7 +118,7 @@ Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
     protocol::DeleteTopicsResponse response =
         answer ? *std::move(answer) : controller::refuse(request, answer.error());
     log_refusals(context, "delete topic", response.responses);
-    log_deletions(context, response);
+    log_deletions(context, only_purges ? "purged" : "deleted", response);
     co_return response;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/backup/metadata_backup.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "base/time_slice.h"
 #include "base/uuid.h"
 #include "config/node_facts.h"
+#include "metadata/trash.h"
 #include "ottla/workers.h"
 #include "remote/backup/saved_metadata.h"
 #include "security/sealed_box.h"
@@ -39,8 +41,13 @@ Task<Status> MetadataBackup::update(uint32_t generation) {
         const remote::SavedMetadata metadata = remote::save_metadata(*image);
         next.hash = remote::content_hash(metadata.records) ^ remote::content_hash(metadata.secrets);
         next.bytes = metadata.records.size();
-        if (next.hash == previous) return Buffer();
-        for (const auto& [id, topic] : image->topics_by_id) head.topics.push_back(id);
+        for (const auto& [id, topic] : image->topics_by_id) next.topics.push_back(id);
+        for (const Uuid& id : metadata::TrashEntry::all_ids(*image)) {
+            if (metadata::TrashEntry(*image, id).deleted()) next.topics.push_back(id);
+        }
+        std::ranges::sort(next.topics);
+        if (next.hash == previous && next.topics == saved_.topics) return Buffer();
+        head.topics = next.topics;
         head.records = metadata.records;
         head.secret_count = metadata.secret_count;
         if (!password.empty() && !metadata.secrets.empty())
@@ -57,7 +64,7 @@ Task<Status> MetadataBackup::update(uint32_t generation) {
         CO_TRY_STATUS(co_await store_.write(key, bytes));
         CO_TRY_STATUS(co_await remove_older(key, image));
     }
-    saved_ = next;
+    saved_ = std::move(next);
     co_return Status();
 }
 
@@ -78,7 +85,11 @@ Task<Status> MetadataBackup::remove_older(std::string newest_key, metadata::Imag
         if (!head) co_return std::unexpected(head.error());
         for (const Uuid& topic : head->topics) {
             if (slice.is_over()) co_await slice.yield();
-            if (!image->topic(topic)) folders.insert(remote::backup_folder(topic));
+            if (metadata::is_live_or_in_trash(*image, topic)) continue;
+            // A head may be newer than the metadata, so absence alone is no evidence.
+            if (metadata::TrashEntry(*image, topic).is_discarded() ||
+                std::ranges::binary_search(saved_.topics, topic))
+                folders.insert(remote::backup_folder(topic));
         }
     }
     CO_TRY_STATUS(co_await remove_topics(std::move(folders)));

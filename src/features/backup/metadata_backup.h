@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // MetadataBackup: writes the cluster's metadata to the remote store when it has changed, and then deletes the backups of
-// the topics that are gone.
+// the topics that have left the trash.
 #pragma once
 
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "metadata/image.h"
 #include "remote/backup/backup_store.h"
@@ -33,6 +34,8 @@ private:
         uint64_t hash = 0;
         Offset end = kNoOffset;
         size_t bytes = 0;
+        /// Sorted, with those in the trash.
+        std::vector<Uuid> topics;
     };
 
     const broker::Services services_;

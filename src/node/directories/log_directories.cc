@@ -289,6 +289,14 @@ std::vector<storage::FoundCopy> LogDirectories::copies() const {
     return copies;
 }
 
+std::vector<storage::KeptLog> LogDirectories::kept_logs() const {
+    std::vector<storage::KeptLog> logs;
+    for (const auto& directory : directories_) {
+        logs.insert(logs.end(), directory->kept_logs().begin(), directory->kept_logs().end());
+    }
+    return logs;
+}
+
 BrokerEpoch LogDirectories::previous_broker_epoch() const {
     if (!offline_.empty()) return BrokerEpoch{-1};
     const BrokerEpoch first = directories_.front()->previous_broker_epoch();

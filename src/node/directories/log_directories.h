@@ -58,6 +58,7 @@ public:
     /// As LogDirectory::absent_logs.
     [[nodiscard]] std::vector<storage::FoundLog> absent_logs() const;
     [[nodiscard]] std::vector<storage::FoundCopy> copies() const;
+    [[nodiscard]] std::vector<storage::KeptLog> kept_logs() const;
     /// -1 unless every directory was closed cleanly by the same incarnation.
     [[nodiscard]] BrokerEpoch previous_broker_epoch() const;
 

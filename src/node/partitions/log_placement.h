@@ -46,6 +46,10 @@ public:
     void moved(const broker::AssignedLog& log);
     /// False: it was not hosted.
     bool remove(const broker::PartitionKey& key);
+    /// The next `place` of this replica chooses that directory.
+    void prefer(const broker::PartitionKey& key, std::string path) {
+        former_[key] = std::move(path);
+    }
     /// The partition was deleted, so it will not come back.
     void forget(const broker::PartitionKey& key) { former_.erase(key); }
 

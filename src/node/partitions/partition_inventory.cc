@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "metadata/trash.h"
 #include "node/partitions/tiered_topics.h"
 #include "storage/disk/offset_checkpoint.h"
 
@@ -27,21 +28,40 @@ bool PartitionInventory::has_copy(const TopicPartition& name) const {
     return std::ranges::count(copies_, name, &storage::FoundCopy::name) != 0;
 }
 
-std::vector<storage::FoundLog> PartitionInventory::take_obsolete(
-    const metadata::MetadataImage& image, const std::set<Uuid>& former_topics) {
-    const auto is_obsolete = [&](const storage::FoundLog& log) {
-        if (image.topic(log.topic_id) == nullptr) return former_topics.contains(log.topic_id);
-        const metadata::Partition* const now =
-            partition_in(image, {log.topic_id, log.name.partition});
-        return now != nullptr && !now->has_replica(config_.id) && now->leader != kNoBroker;
-    };
-    std::vector<storage::FoundLog> logs;
-    for (auto at = unclaimed_.begin(); at != unclaimed_.end();) {
-        const auto entry = at++;
-        if (is_obsolete(entry->second))
-            logs.push_back(std::move(unclaimed_.extract(entry).mapped()));
+std::optional<ObsoleteLog::Fate> PartitionInventory::fate_of(const metadata::MetadataImage& image,
+                                                             const storage::FoundLog& log) const {
+    using Fate = ObsoleteLog::Fate;
+    const PartitionIndex index = log.name.partition;
+    const metadata::Partition* const named = image.partition(log.name.topic, index);
+    const bool has_name = named != nullptr &&
+                          storage::may_be_damaged_id(log.topic_id, image.topic(log.name.topic)->id);
+    if (has_name && named->has_replica(config_.id)) return std::nullopt;
+    const metadata::LogFate fate = evidence_.fate(image, config_.id, log.topic_id, index);
+    if (fate == metadata::LogFate::assigned) return Fate::rename;
+    if (fate == metadata::LogFate::reassigned) {
+        if (partition_in(image, {log.topic_id, index})->leader != kNoBroker) return Fate::remove;
+        return has_name ? std::nullopt : std::optional(Fate::unexplained);
     }
-    return logs;
+    const metadata::TrashEntry entry(image, log.topic_id);
+    if (entry.is_discarded() && entry.number(metadata::kTrashPurged)) return Fate::remove;
+    // Metadata that was lost may have undeleted it.
+    if (!evidence_.trusts_assignments) return Fate::unexplained;
+    if (entry.deleted()) return Fate::trash;
+    return fate == metadata::LogFate::deleted || entry.is_discarded() ? Fate::remove
+                                                                      : Fate::unexplained;
+}
+
+Task<std::vector<ObsoleteLog>> PartitionInventory::take_obsolete(
+    const metadata::MetadataImage& image, TimeSlice& slice) {
+    std::vector<ObsoleteLog> logs;
+    for (auto at = unclaimed_.begin(); at != unclaimed_.end();) {
+        if (slice.is_over()) co_await slice.yield();
+        const auto entry = at++;
+        if (const auto fate = fate_of(image, entry->second))
+            logs.push_back({std::move(unclaimed_.extract(entry).mapped()), *fate});
+    }
+    if (unclaimed_.empty()) evidence_ = {};
+    co_return logs;
 }
 
 std::vector<storage::FoundLog> PartitionInventory::take_unambiguous() {
@@ -61,12 +81,10 @@ void PartitionInventory::claim_log(FileWork& work) {
         return storage::may_be_damaged_id(one.second.topic_id, work.key.topic_id);
     };
     const auto own = std::find_if(first, last, is_own);
-    const bool same = own != last;
-    auto node = unclaimed_.extract(same ? own : first);
-    storage::FoundLog& log = node.mapped();
-    log.rewrite_topic_id = same && log.topic_id != work.key.topic_id;
-    if (same) log.topic_id = work.key.topic_id;
-    (same ? work.found : work.replaces) = std::move(log);
+    if (own == last) return;
+    storage::FoundLog& log = work.found.emplace(std::move(unclaimed_.extract(own).mapped()));
+    log.rewrite_topic_id = log.topic_id != work.key.topic_id;
+    log.topic_id = work.key.topic_id;
 }
 
 void PartitionInventory::take_copies(FileWork& work) {
@@ -113,7 +131,8 @@ Status PartitionInventory::refuse_tiered_logs(const metadata::MetadataImage& ima
 void PartitionInventory::report_strays() const {
     for (const auto& [name, found] : unclaimed_) {
         log_.write(LogLevel::warning,
-                   fmt::format("{}/{}-{} does not belong to any topic of this cluster; ignoring it",
+                   fmt::format("{}/{}-{} is not a replica of this broker; keeping it until the "
+                               "partition has a leader",
                                found.log_dir, name.topic, name.partition.value()));
     }
     for (const storage::FoundCopy& copy : copies_) {

@@ -5,11 +5,12 @@
 #pragma once
 
 #include <map>
-#include <set>
+#include <utility>
 #include <vector>
 
+#include "base/time_slice.h"
 #include "config/node_facts.h"
-#include "metadata/image.h"
+#include "metadata/deletion_evidence.h"
 #include "node/partitions/partition_work.h"
 #include "storage/directory/log_directory.h"
 
@@ -19,22 +20,35 @@ namespace ottla::node {
 const metadata::Partition* partition_in(const metadata::MetadataImage& image,
                                         const broker::PartitionKey& key);
 
+/// A found log that no partition of this broker has under its name.
+struct ObsoleteLog {
+    enum class Fate : uint8_t {
+        remove,
+        trash,
+        unexplained,
+        rename,  ///< its topic was undeleted under another name
+    };
+    storage::FoundLog log;
+    Fate fate = Fate::unexplained;
+};
+
 class PartitionInventory {
 public:
     PartitionInventory(const broker::NodeFacts& config, Logger& log) : config_(config), log_(log) {}
 
     void add(const std::vector<storage::FoundLog>& logs, std::vector<storage::FoundCopy> copies);
+    void set_evidence(metadata::DeletionEvidence evidence) { evidence_ = std::move(evidence); }
     [[nodiscard]] bool has_log(const TopicPartition& name) const {
         return unclaimed_.contains(name);
     }
     [[nodiscard]] bool has_copy(const TopicPartition& name) const;
 
-    /// Moves a log with the name of `work` into it: the topic's own as `found`, or else another topic's as `replaces`.
+    /// Moves the partition's log into `work`, if there is one.
     void claim_log(FileWork& work);
     void take_copies(FileWork& work);
-    /// The logs of `former_topics` that are gone, and of partitions that other brokers serve now.
-    std::vector<storage::FoundLog> take_obsolete(const metadata::MetadataImage& image,
-                                                 const std::set<Uuid>& former_topics);
+    /// Before the claims of each image. A replica that has moved away stays until its partition has a leader.
+    Task<std::vector<ObsoleteLog>> take_obsolete(const metadata::MetadataImage& image,
+                                                 TimeSlice& slice);
     /// The logs whose name no other one has.
     std::vector<storage::FoundLog> take_unambiguous();
 
@@ -47,8 +61,12 @@ public:
     void report_strays() const;
 
 private:
+    [[nodiscard]] std::optional<ObsoleteLog::Fate> fate_of(const metadata::MetadataImage& image,
+                                                           const storage::FoundLog& log) const;
+
     const broker::NodeFacts& config_;
     Logger& log_;
+    metadata::DeletionEvidence evidence_;
     /// A directory that was lost for a while may bring another topic's log of a name.
     std::multimap<TopicPartition, storage::FoundLog> unclaimed_;
     std::vector<storage::FoundCopy> copies_;

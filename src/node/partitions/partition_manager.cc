@@ -8,10 +8,12 @@
 
 #include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
+#include "base/uuid.h"
 #include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "metadata/balancer_state.h"
 #include "metadata/changes.h"
+#include "metadata/trash.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/workers.h"
@@ -36,6 +38,18 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
 }
 
+FileWork work_on_found(FileWork::Kind kind, storage::FoundLog log) {
+    FileWork work{kind, {log.topic_id, log.name.partition}, log.name, log.log_dir};
+    work.found = std::move(log);
+    return work;
+}
+
+/// For NameTurns. A log may leave the trash under another name than it came with.
+TopicPartition name_in_trash(const FileWork& work) {
+    return {"/" + to_string(work.keep_as ? work.keep_as->topic_id : work.key.topic_id),
+            work.key.index};
+}
+
 }  // namespace
 
 PartitionManager::PartitionManager(const broker::NodeFacts& facts,
@@ -47,6 +61,7 @@ PartitionManager::PartitionManager(const broker::NodeFacts& facts,
       log_(log),
       inventory_(facts, log),
       placement_(facts, log),
+      trash_(control.services(), log),
       turn_ended_(control.runtime()),
       behind_(control.runtime()) {}
 
@@ -72,12 +87,15 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
     warn_of_topics(*image, topics);
     Plan plan;
     TimeSlice slice(control_.runtime());
+    co_await plan_obsolete(*image, plan, slice);
+    work_behind(std::exchange(plan, {}).removals);
     for (const auto& [name, topic] : image->topics) {
         co_await plan_topic(*image, *topic, plan, slice);
         if (plan.planned >= kPartitionsInPiece) co_await open_now(std::exchange(plan, {}), image);
     }
     co_await open_now(std::move(plan), image);
-    co_await publish(std::move(image));
+    co_await publish(image);
+    trash_.follow(std::move(image), true);
     co_return Status();
 }
 
@@ -90,9 +108,10 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
     Plan plan;
     TimeSlice slice(control_.runtime());
     // All of them first: a topic that was made anew needs the names of the old one.
+    co_await plan_obsolete(*image, plan, slice);
     for (const metadata::TopicChange& change : changes.topics) {
         if (slice.is_over()) co_await slice.yield();
-        plan_removals(change, plan);
+        plan_removals(*image, change, plan);
     }
     for (const metadata::TopicChange& change : changes.topics) {
         if (!change.after) continue;
@@ -123,6 +142,7 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
         names.insert(change.before->name);
     }
     co_await change_roles_of(plan, image);
+    trash_.follow(image, !changes.configs.empty());
     work_behind(std::move(plan.removals));
     work_behind(std::move(plan.openings));
     // Before anybody can commit to the new topic of a name, after the last commit to an old one.
@@ -204,25 +224,53 @@ Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> lo
     work_behind(std::move(plan.openings));
 }
 
-void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& plan) {
+Task<> PartitionManager::plan_obsolete(const metadata::MetadataImage& image,
+                                       Plan& plan,
+                                       TimeSlice& slice) {
+    using Fate = ObsoleteLog::Fate;
+    std::vector<ObsoleteLog> logs = co_await inventory_.take_obsolete(image, slice);
+    for (auto& [log, fate] : logs) {
+        if (slice.is_over()) co_await slice.yield();
+        FileWork work = work_on_found(FileWork::Kind::discard, std::move(log));
+        if (fate == Fate::unexplained) {
+            work.keep_as = trash_.as_unexplained(image, work.key, work.name);
+        } else if (fate == Fate::trash) {
+            work.keep_as = {work.name, work.key.topic_id, storage::KeepReason::deleted};
+        } else if (fate == Fate::rename) {
+            work.keep_as = {work.name, work.key.topic_id, storage::KeepReason::unexplained};
+            placement_.prefer(work.key, work.log_dir);
+        }
+        add_removal(std::move(work), plan);
+    }
+}
+
+void PartitionManager::plan_removals(const metadata::MetadataImage& image,
+                                     const metadata::TopicChange& change,
+                                     Plan& plan) {
     const metadata::Topic& topic = change.after ? *change.after : *change.before;
     const Error why = change.after
                           ? Error{ErrorCode::not_leader_or_follower,
                                   "this broker is no longer a replica of the partition"}
                           : Error{ErrorCode::unknown_topic_or_partition, "the topic was deleted"};
+    const bool is_kept = !change.after && metadata::is_live_or_in_trash(image, topic.id);
     for (const PartitionIndex index : change.partitions) {
         const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
-        if (now == nullptr || !now->has_replica(facts_.id)) plan_removal(topic, index, why, plan);
-        if (now == nullptr) placement_.forget({topic.id, index});
+        if (now != nullptr && now->has_replica(facts_.id)) continue;
+        std::optional<storage::KeptLog> keep_as;
+        if (is_kept) keep_as = {{topic.name, index}, topic.id, storage::KeepReason::deleted};
+        plan_removal(topic, index, why, plan, std::move(keep_as));
+        if (!image.topic(topic.id)) placement_.forget({topic.id, index});
     }
 }
 
 void PartitionManager::plan_removal(const metadata::Topic& topic,
                                     PartitionIndex index,
                                     Error why,
-                                    Plan& plan) {
+                                    Plan& plan,
+                                    std::optional<storage::KeptLog> keep_as) {
     const broker::PartitionKey key{topic.id, index};
     if (!placement_.remove(key)) return;
+    trash_.release(key);
     RoleChange role;
     role.key = key;
     role.gone = std::move(why);
@@ -230,10 +278,15 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
     files.kind = FileWork::Kind::remove;
     files.key = key;
     files.name = {topic.name, index};
-    const ShardIndex owner = broker::owner_of(key, facts_.shard_count);
-    plan.names_in_use.insert(files.name);
-    plan.roles[owner].push_back(std::move(role));
-    plan.removals[owner].push_back(std::move(files));
+    files.keep_as = std::move(keep_as);
+    plan.roles[broker::owner_of(key, facts_.shard_count)].push_back(std::move(role));
+    add_removal(std::move(files), plan);
+}
+
+void PartitionManager::add_removal(FileWork work, Plan& plan) {
+    trash_.on_planned(work);
+    plan.names_in_use.insert(work.name);
+    plan.removals[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
 }
 
 Task<> PartitionManager::plan_topic(const metadata::MetadataImage& image,
@@ -265,6 +318,10 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);
     role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
+    if (partition->leader_epoch.value() >= metadata::kUndeleteEpochGap) {
+        const auto epoch = metadata::TrashEntry(image, topic.id).number(metadata::kTrashRestored);
+        role.undelete_epoch = LeaderEpoch{static_cast<int32_t>(epoch.value_or(-1))};
+    }
     if (!placement_.is_hosted(role.key)) {
         plan_log(image, *partition, role, plan);
     } else if (image_) {
@@ -281,6 +338,11 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.key = role.key;
     files.name = role.name;
     inventory_.claim_log(files);
+    files.undelete_epoch = role.undelete_epoch;
+    files.is_in_sync = partition.in_isr(facts_.id);
+    files.restores = !files.found && trash_.claim(files.key);
+    if (auto kept_in = trash_.directory_of(files.key, partition.directory_of(facts_.id)))
+        placement_.prefer(files.key, *std::move(kept_in));
     if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return;
     files.log_dir = placement_.place(image, partition, files);
     role.is_tiered = facts_.object_stores.empty() && is_tiered(image, role.name.topic);
@@ -288,8 +350,9 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     if (role.is_tiered || role.is_offline) return;
     inventory_.take_copies(files);
     placement_.note_misplaced(partition, files);
-    const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name);
-    if (is_free && !files.found && !files.replaces && files.copies.empty()) {
+    const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name) &&
+                         !blocked_.contains({files.log_dir, files.name});
+    if (is_free && !files.found && !files.restores && files.copies.empty()) {
         role.new_log_in = files.log_dir;
         return;
     }
@@ -309,15 +372,17 @@ Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
     (void)co_await std::move(all);
 }
 
-/// Of a start: only what needs a name that another topic's log has comes later, since nothing is deleted
+/// Of a start: what needs the trash or another log's name comes later, since nothing is renamed
 /// before the journals begin.
 Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
     co_await change_roles_of(plan, image);
     FilesByShard later;
     std::vector<Task<std::vector<FileWork>>> calls;
     for (auto& [owner, works] : plan.openings) {
-        const auto waits = std::ranges::partition(
-            works, [](const FileWork& work) { return !work.replaces.has_value(); });
+        const auto waits = std::ranges::partition(works, [this](const FileWork& work) {
+            return work.found || (!work.restores && turns_.is_free(work.name) &&
+                                  !blocked_.contains({work.log_dir, work.name}));
+        });
         if (!waits.empty()) {
             later[owner].assign(std::make_move_iterator(waits.begin()),
                                 std::make_move_iterator(waits.end()));
@@ -347,27 +412,22 @@ Task<std::vector<FileWork>> PartitionManager::work_on(ShardIndex owner,
 void PartitionManager::work_behind(FilesByShard works) {
     for (auto& [owner, some] : works) {
         std::vector<TopicPartition> names;
-        for (const FileWork& work : some) names.push_back(work.name);
+        for (const FileWork& work : some) {
+            names.push_back(work.name);
+            if (work.keep_as || work.restores) names.push_back(name_in_trash(work));
+        }
         const NameTurns::Ticket ticket = turns_.join(std::move(names));
         control_.runtime().spawn(work_in_turn(owner, std::move(some), ticket));
     }
 }
 
-void PartitionManager::work_on_unclaimed(FileWork::Kind kind, std::vector<storage::FoundLog> logs) {
+void PartitionManager::open_unclaimed() {
     FilesByShard works;
-    for (storage::FoundLog& log : logs) {
-        FileWork work;
-        work.kind = kind;
-        work.key = {log.topic_id, log.name.partition};
-        work.name = log.name;
-        work.found = std::move(log);
+    for (storage::FoundLog& log : inventory_.take_unambiguous()) {
+        FileWork work = work_on_found(FileWork::Kind::open, std::move(log));
         works[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
     }
     work_behind(std::move(works));
-}
-
-void PartitionManager::finish_deletions(const std::set<Uuid>& former_topics) {
-    work_on_unclaimed(FileWork::Kind::discard, inventory_.take_obsolete(*image_, former_topics));
 }
 
 Task<> PartitionManager::work_in_turn(ShardIndex owner,
@@ -375,7 +435,19 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
                                       NameTurns::Ticket ticket) {
     const Gate::Pass inside = behind_.enter();
     while (!turns_.may_begin(ticket)) (void)co_await turn_ended_.wait();
+    TimeSlice slice(control_.runtime());
+    for (FileWork& work : works) {
+        if (slice.is_over()) co_await slice.yield();
+        work.is_blocked = blocked_.contains({work.log_dir, work.name});
+        trash_.on_start(work);
+    }
     works = co_await work_on(owner, std::move(works));
+    for (FileWork& work : works) {
+        if (slice.is_over()) co_await slice.yield();
+        if (work.is_blocked) blocked_.emplace(work.log_dir, work.name);
+        trash_.on_end(work);
+    }
+    std::erase_if(works, [](const FileWork& work) { return !work.lacks_space; });
     turns_.leave(ticket);
     turn_ended_.notify_all();
     if (works.empty() || is_closing_) co_return;
@@ -415,7 +487,8 @@ Task<> PartitionManager::resign() {
 /// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
 Task<> PartitionManager::close() {
     is_closing_ = true;
-    if (image_ == nullptr) work_on_unclaimed(FileWork::Kind::open, inventory_.take_unambiguous());
+    if (image_ == nullptr) open_unclaimed();
+    co_await trash_.close();
     while (turns_.batches() != 0) (void)co_await turn_ended_.wait();
     co_await behind_.close();
 }

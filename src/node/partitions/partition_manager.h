@@ -12,8 +12,8 @@
 //      a partition waits for it a little (features/produce/appends.h)
 // The first image alone waits for its files: a broker that is starting serves nobody yet.
 //
-// A log on the disk that the image does not know is left alone and named in the log, unless the metadata
-// tells that its topic was deleted or its replica moved away, or its name is needed. A partition whose log cannot be opened is logged
+// The log of a deleted topic, and one that the metadata does not explain, is set aside (trash.h). A new replica takes
+// the log that the trash has for its topic id. A partition whose log cannot be opened is logged
 // and answers kafka_storage_error; if it only lacks space, it is tried again every second.
 #pragma once
 
@@ -28,6 +28,7 @@
 #include "node/partitions/name_turns.h"
 #include "node/partitions/partition_inventory.h"
 #include "node/partitions/partition_work.h"
+#include "node/partitions/trash.h"
 #include "shard/shard.h"
 #include "storage/directory/log_directory.h"
 
@@ -43,6 +44,7 @@ public:
                std::vector<storage::ServedDirectory> directories);
     [[nodiscard]] PartitionInventory& inventory() { return inventory_; }
     [[nodiscard]] LogPlacement& placement() { return placement_; }
+    [[nodiscard]] Trash& trash() { return trash_; }
     /// The first image of this process: every partition of this broker, open when it returns.
     Task<Status> load(metadata::ImagePtr image);
     /// The next one.
@@ -58,8 +60,6 @@ public:
     [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const {
         return placement_.is_unplaced(*image_, key);
     }
-    /// After load: deletes the logs of `former_topics` that are gone, and of partitions that other brokers serve now.
-    void finish_deletions(const std::set<Uuid>& former_topics);
 
 private:
     using FilesByShard = std::map<ShardIndex, std::vector<FileWork>>;
@@ -82,8 +82,17 @@ private:
     /// What an operator has to know about these topics' own settings.
     void warn_of_topics(const metadata::MetadataImage& image,
                         std::span<const std::string> topics) const;
-    void plan_removals(const metadata::TopicChange& change, Plan& plan);
-    void plan_removal(const metadata::Topic& topic, PartitionIndex index, Error why, Plan& plan);
+    Task<> plan_obsolete(const metadata::MetadataImage& image, Plan& plan, TimeSlice& slice);
+    void plan_removals(const metadata::MetadataImage& image,
+                       const metadata::TopicChange& change,
+                       Plan& plan);
+    /// With `keep_as` the log is set aside instead of deleted.
+    void plan_removal(const metadata::Topic& topic,
+                      PartitionIndex index,
+                      Error why,
+                      Plan& plan,
+                      std::optional<storage::KeptLog> keep_as = {});
+    void add_removal(FileWork work, Plan& plan);
     Task<> plan_topic(const metadata::MetadataImage& image,
                       const metadata::Topic& topic,
                       Plan& plan,
@@ -101,9 +110,8 @@ private:
     Task<> open_now(Plan plan, metadata::ImagePtr image);
     /// Each batch once its names are free.
     void work_behind(FilesByShard works);
-    void work_on_unclaimed(FileWork::Kind kind, std::vector<storage::FoundLog> logs);
+    void open_unclaimed();
     Task<> work_in_turn(ShardIndex owner, std::vector<FileWork> works, NameTurns::Ticket ticket);
-    /// Returns those that lack space.
     Task<std::vector<FileWork>> work_on(ShardIndex owner, std::vector<FileWork> works);
     Task<> publish(metadata::ImagePtr image);
     /// How far groups had read them is of no meaning any more.
@@ -120,6 +128,9 @@ private:
     PartitionInventory inventory_;
     LogPlacement placement_;
     NameTurns turns_;
+    Trash trash_;
+    /// The directories and names of logs that could not be removed.
+    std::set<std::pair<std::string, TopicPartition>> blocked_;
     bool is_closing_ = false;
     Event turn_ended_;
     Gate behind_;

@@ -7,6 +7,8 @@
 #include "config/node_facts.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/fan_out.h"
+#include "storage/segment/file_names.h"
+#include "storage/segment/producer_state.h"
 
 namespace ottla::node {
 namespace {
@@ -35,10 +37,40 @@ Result<storage::Log*> create(broker::Shard& shard,
         {.name = name, .topic_id = key.topic_id, .log_dir = log_dir, .config = *config});
 }
 
+/// No coordinator writes a marker into a deleted topic. So such a transaction would hang, or be committed with its
+/// producer's next one. Each new leader checks, before it takes a record.
+void abort_orphaned_transactions(broker::Shard& shard,
+                                 const broker::PartitionKey& key,
+                                 LeaderEpoch undelete_epoch) {
+    if (undelete_epoch == kNoLeaderEpoch) return;
+    replication::Partition* const partition = shard.partitions().find(key);
+    if (partition == nullptr || !partition->replicas().is_leading()) return;
+    storage::Log& log = partition->log();
+    const auto is_orphaned = [&](std::optional<Offset> start) {
+        return start && log.epochs().epoch_at(std::max(*start, log.log_start())) < undelete_epoch &&
+               log.log_start() < log.log_end();
+    };
+    if (!is_orphaned(log.first_open_transaction())) return;
+    for (const storage::ProducerFacts& producer : log.producers().facts()) {
+        if (!is_orphaned(producer.transaction_start)) continue;
+        const Buffer marker = build_end_transaction_batch(
+            {producer.id, producer.epoch, shard.runtime().wall_time()},
+            {.committed = false, .coordinator_epoch = std::max(producer.coordinator_epoch, 0)});
+        const auto appended = log.append({.batch = marker.span(),
+                                          .mode = storage::AppendMode::leader,
+                                          .leader_epoch = partition->leadership().epoch});
+        if (appended) continue;
+        return say(shard, log.name(),
+                   "has a transaction from before its deletion; see `ottla txn find-hanging`",
+                   appended.error());
+    }
+}
+
 void change_role(broker::Shard& shard, RoleChange& change) {
     broker::PartitionTable& hosted = shard.partitions();
     if (!change.leadership) return hosted.remove(change.key, change.gone);
     hosted.set_role(change.key, *change.leadership, std::move(change.config));
+    abort_orphaned_transactions(shard, change.key, change.undelete_epoch);
     if (change.is_tiered) {
         hosted.cannot_open(change.key);
         shard.partitions().replica_events().log_unusable(change.name);
@@ -56,8 +88,15 @@ void change_role(broker::Shard& shard, RoleChange& change) {
 }
 
 Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
-    if (work.replaces) CO_TRY_STATUS(co_await shard.store().discard_log(*work.replaces));
-    work.replaces.reset();
+    if (work.is_blocked)
+        co_return fail(ErrorCode::already_exists, "its folder still has another topic's log");
+    if (work.kept && shard.partitions().config_of_opening(work.key) != nullptr) {
+        Result<storage::Log*> restored = co_await shard.store().restore_log(*work.kept, work.name);
+        if (restored) work.kept.reset();
+        // An empty log must not take the place of one that the ISR counts on.
+        if (restored || restored.error().code != ErrorCode::not_found || work.is_in_sync)
+            co_return restored;
+    }
     const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
     if (work.found) {
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
@@ -86,11 +125,41 @@ Task<> open(broker::Shard& shard, FileWork& work) {
         if (work.lacks_space && !is_retry) {
             say(shard, work.name, "cannot be opened until disk space is freed", log.error());
         }
-        if (work.found) shard.partitions().replica_events().log_unusable(work.name);
+        if (work.found || work.kept) shard.partitions().replica_events().log_unusable(work.name);
         co_return;
     }
     if (*log == nullptr || !shard.log_opened(work.key, **log)) co_return;
+    abort_orphaned_transactions(shard, work.key, work.undelete_epoch);
     co_await shard.services().log_moves.resume(**log, std::move(work.copies));
+}
+
+void note_set_aside(broker::Shard& shard, FileWork& work, Result<storage::KeptLog> kept) {
+    if (kept) {
+        work.kept = *std::move(kept);
+        return;
+    }
+    work.is_blocked = kept.error().code != ErrorCode::no_space ||
+                      work.keep_as->reason == storage::KeepReason::unexplained;
+    shard.services().log.write(work.is_blocked ? LogLevel::error : LogLevel::warning,
+                               fmt::format("{}-{} cannot be set aside: {}", work.name.topic,
+                                           work.name.partition.value(), kept.error().detail));
+}
+
+Task<> discard(broker::Shard& shard, FileWork& work) {
+    if (work.keep_as) {
+        auto kept = co_await shard.store().set_aside(*work.found, *work.keep_as);
+        note_set_aside(shard, work, std::move(kept));
+        // One that could not even be loaded is still there.
+        const auto left = co_await shard.services().ports.files.status(
+            storage::join_path(work.log_dir, storage::log_directory_name(work.name)));
+        work.is_blocked = work.is_blocked || left.has_value();
+        co_return;
+    }
+    const Status gone = co_await shard.store().discard_log(*work.found);
+    work.is_blocked = !gone;
+    if (!gone)
+        say(shard, work.name, "belongs to a deleted topic, but its files cannot be deleted",
+            gone.error());
 }
 
 Task<> remove(broker::Shard& shard, FileWork& work) {
@@ -98,6 +167,11 @@ Task<> remove(broker::Shard& shard, FileWork& work) {
     storage::Log* const log = shard.store().find(work.name);
     // It may never have been there: the partition left before the name was free.
     if (log == nullptr || log->topic_id() != work.key.topic_id) co_return;
+    if (work.keep_as) {
+        work.log_dir = log->log_dir();
+        auto kept = co_await shard.store().set_aside(*log, *work.keep_as);
+        co_return note_set_aside(shard, work, std::move(kept));
+    }
     const Status deleted = co_await shard.store().delete_log(*log);
     if (!deleted)
         say(shard, work.name, "was removed from this broker, but its files cannot be deleted",
@@ -108,13 +182,7 @@ Task<Status> do_file_work(broker::Shard& shard, FileWork& work) {
     switch (work.kind) {
         case FileWork::Kind::open: co_await open(shard, work); break;
         case FileWork::Kind::remove: co_await remove(shard, work); break;
-        case FileWork::Kind::discard: {
-            const Status gone = co_await shard.store().discard_log(*std::move(work.found));
-            if (!gone)
-                say(shard, work.name, "belongs to a deleted topic, but its files cannot be deleted",
-                    gone.error());
-            break;
-        }
+        case FileWork::Kind::discard: co_await discard(shard, work); break;
     }
     co_return Status();
 }
@@ -159,7 +227,9 @@ Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<File
         (void)co_await std::move(all);
         co_await shard.runtime().yield();
     }
-    std::erase_if(works, [](const FileWork& work) { return !work.lacks_space; });
+    std::erase_if(works, [](const FileWork& work) {
+        return !work.lacks_space && !work.keep_as && !work.restores && !work.is_blocked;
+    });
     co_return works;
 }
 

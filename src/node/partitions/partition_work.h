@@ -26,21 +26,31 @@ struct RoleChange {
     bool is_offline = false;
     /// The controller cannot tell that from the directories that this broker has registered.
     bool must_report_offline = false;
+    /// The first leader epoch after an undelete. Transactions that began before it are aborted.
+    LeaderEpoch undelete_epoch = kNoLeaderEpoch;
 };
 
 struct FileWork {
     enum class Kind : uint8_t {
         open,    ///< `found`, or a new log
         remove,  ///< the log of a partition that is gone
-        discard  ///< `found` belongs to a topic that is gone
+        discard  ///< `found` belongs to no partition of this broker
     };
     Kind kind = Kind::open;
     broker::PartitionKey key;
     TopicPartition name;
     std::string log_dir;
     std::optional<storage::FoundLog> found;
-    /// open: the log of another topic that had the name goes first.
-    std::optional<storage::FoundLog> replaces;
+    /// remove, discard: the log is set aside instead of deleted.
+    std::optional<storage::KeptLog> keep_as;
+    /// open: the trash may have the log.
+    bool restores = false;
+    bool is_in_sync = false;
+    /// The log in the trash: what `open` is to restore, and afterwards what any work has left there.
+    std::optional<storage::KeptLog> kept;
+    /// A log that could not be removed has this name in `log_dir`.
+    bool is_blocked = false;
+    LeaderEpoch undelete_epoch = kNoLeaderEpoch;
     /// open: what a move that was cut off left.
     std::vector<storage::FoundCopy> copies;
     /// open: the last attempt met a full disk.
@@ -50,8 +60,8 @@ struct FileWork {
 Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes);
 /// Stops leading the partitions that cannot commit without a follower.
 Task<Status> resign_replicated(broker::Shard& shard);
-/// What goes wrong with one log is said, and holds up no other. Returns those that are to be tried again: logs that
-/// need space to be opened, for indexes that a crash took.
+/// What goes wrong with one log is said, and holds up no other. Returns those that concern the trash, are
+/// blocked, or need space to be opened, for indexes that a crash took.
 Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works);
 
 }  // namespace ottla::node

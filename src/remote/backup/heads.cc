@@ -138,6 +138,7 @@ Status decode_segment_list(const Buffer& bytes, std::vector<RemoteSegment>& into
         auto event = decode_event(in.bytes(kHeadLengths));
         if (!event || event->kind != MetadataEvent::Kind::add_segment)
             return fail(ErrorCode::corrupt, "invalid list of segments");
+        event->segment.topic = std::move(event->partition.topic);
         into.push_back(std::move(event->segment));
     }
     return {};

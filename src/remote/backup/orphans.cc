@@ -64,7 +64,7 @@ OrphanFinder::Verdict OrphanFinder::judge(std::string_view key) const {
     if (key.starts_with(kPartitionsFolder)) {
         const auto topic =
             parse_uuid(key.substr(std::string_view(kPartitionsFolder).size(), kUuidLength));
-        return topic && version_of(key) && !topics_.contains(*topic) ? Verdict::orphan
+        return topic && version_of(key) && !topics_.contains(*topic) ? Verdict::unknown_topic
                                                                      : Verdict::keep;
     }
     const auto ids = parse_segment_key(key);

@@ -19,7 +19,7 @@ public:
     enum class Verdict : uint8_t {
         keep,
         orphan,
-        /// A segment of a topic that neither exists nor has an event: it may be another cluster's.
+        /// Of a topic that the cluster does not know: it may be another cluster's, or lost metadata had it.
         unknown_topic,
     };
 

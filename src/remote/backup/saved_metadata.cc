@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/settings/balancer.h"
+#include "metadata/trash.h"
 #include "ottla/settings.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
@@ -16,6 +17,9 @@ bool is_worth_saving(const protocol::MetadataRecord& record) {
     const auto* const config = std::get_if<protocol::ConfigRecord>(&record);
     if (config == nullptr)
         return !std::holds_alternative<protocol::RegisterControllerRecord>(record);
+    // A restored cluster has none of the logs in the trash.
+    if (config->resource_type == static_cast<int8_t>(metadata::ResourceType::topic))
+        return !config->resource_name.starts_with(metadata::kTrashPrefix);
     if (config->resource_type != static_cast<int8_t>(metadata::ResourceType::broker)) return true;
     // In a restored cluster, these ids may be those of new machines.
     if (config->name == setting::kOttlaBalancerDecommission.name) return false;

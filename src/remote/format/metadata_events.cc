@@ -38,6 +38,8 @@ template <class Record>
 Record segment_record(const MetadataEvent& event) {
     Record record;
     write_partition(event.partition, record.remote_log_segment_id.topic_id_partition);
+    if (!event.segment.topic.empty())
+        record.remote_log_segment_id.topic_id_partition.name = event.segment.topic;
     record.remote_log_segment_id.id = event.segment.id;
     record.remote_log_segment_state = static_cast<int8_t>(event.segment.state);
     if (!event.segment.custom_metadata.empty())

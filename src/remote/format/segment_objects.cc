@@ -132,8 +132,9 @@ void write_segment_metadata(JsonWriter& out,
 }  // namespace
 
 SegmentKeys keys_of(const RemotePartition& partition, const RemoteSegment& segment) {
+    const std::string& topic = segment.topic.empty() ? partition.topic : segment.topic;
     std::string stem =
-        fmt::format("{}-{}/{}/{:020}-{}", partition.topic, to_string(partition.topic_id),
+        fmt::format("{}-{}/{}/{:020}-{}", topic, to_string(partition.topic_id),
                     partition.index.value(), segment.start.value(), to_string(segment.id));
     if (!segment.custom_metadata.empty()) stem = with_custom_fields(stem, segment);
     return {stem + ".log", stem + ".indexes", stem + ".rsm-manifest"};

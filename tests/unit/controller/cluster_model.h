@@ -50,7 +50,7 @@ public:
     template <protocol::RequestMessage M>
     typename M::Response ask(const M& request, int16_t version = M::kMaxVersion) {
         const ControllerAsk asked = make_ask(request, {}, version);
-        auto decision = decide(controller, asked, end, *this, quotas_, now);
+        auto decision = decide(controller, asked, end, *this, quotas_, now, WallTime{0});
         if (!decision) {
             ADD_FAILURE() << decision.error().detail;
             return {};

@@ -261,7 +261,7 @@ export function topicPage(page, topic, tab = "records", ...place) {
   const actions = page.session.mayWrite && [
     button("Produce record", () => produceRecord(topic), "primary"),
     button("Delete records", () => deleteRecords(topic, () => dispatchEvent(new Event("hashchange")))),
-    deleteButton("topic", topic, "All its records are lost for good.", remove),
+    deleteButton("topic", topic, "All its records are lost once it leaves the trash, which may be at once.", remove),
   ];
   const cards = h("div", "grid four");
   const partitions = partitionTable();

@@ -29,7 +29,7 @@ void RemoteLog::apply(remote::MetadataEvent event) {
         if (update.state != SegmentState::copy_started ||
             !ends_.emplace(update.id, update.end).second)
             return;
-        topic_ = std::move(event.partition.topic);
+        topic_ = update.topic = std::move(event.partition.topic);
         const Key key{update.end, update.id};
         segments_.emplace(key, std::move(update));
         return;

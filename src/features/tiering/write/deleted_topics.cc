@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/tiering/write/deleted_topics.h"
 
-#include <algorithm>
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "base/time_slice.h"
+#include "base/uuid.h"
 #include "config/node_facts.h"
+#include "metadata/trash.h"
 #include "ottla/fan_out.h"
+#include "ottla/log.h"
 #include "ottla/workers.h"
-#include "protocol/describe_quorum.h"
-#include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::tiering {
@@ -30,10 +32,13 @@ Task<std::vector<PartitionKey>> DeletedTopics::find_missing() {
     TimeSlice slice(context_.runtime);
     for (auto at = logs.begin(); at != logs.end();) {
         const PartitionKey key = at->first;
-        if (!image_->topic(key.topic_id)) {
+        if (!metadata::is_live_or_in_trash(*image_, key.topic_id)) {
             const auto earlier = known.find(key.topic_id);
-            const Missing first{context_.runtime.now(), before && before->topic(key.topic_id)};
-            missing_.emplace(key.topic_id, earlier == known.end() ? first : earlier->second);
+            Missing topic{context_.runtime.now(),
+                          before && metadata::is_live_or_in_trash(*before, key.topic_id)};
+            if (earlier != known.end()) topic = earlier->second;
+            if (metadata::TrashEntry(*image_, key.topic_id).is_discarded()) topic.is_deleted = true;
+            missing_.emplace(key.topic_id, topic);
             keys.push_back(key);
         }
         if (slice.is_over()) co_await slice.yield();
@@ -45,44 +50,37 @@ Task<std::vector<PartitionKey>> DeletedTopics::find_missing() {
     co_return keys;
 }
 
-Task<Status> DeletedTopics::catch_up_with_controller() {
-    protocol::DescribeQuorumRequest request;
-    request.topics.push_back({"__cluster_metadata", {{0}}});
-    CO_TRY(const auto response, co_await context_.services.controller.send(std::move(request)));
-    for (const auto& topic : response.topics) {
-        for (const auto& quorum : topic.partitions) {
-            if (quorum.error_code != 0 || quorum.high_watermark <= 0) continue;
-            const Instant deadline = context_.runtime.now() + std::chrono::seconds(1);
-            co_return co_await context_.services.metadata.wait_for_image(
-                Offset{quorum.high_watermark}, deadline);
-        }
+void DeletedTopics::note_unexplained(const PartitionKey& key, Missing& topic) {
+    // Until then this node's metadata may merely be behind.
+    constexpr Duration kDelay = std::chrono::seconds(30);
+    if (context_.runtime.now() - topic.since < kDelay) return;
+    const RemoteLog& log = context_.metadata.of(key);
+    if (log.segments().empty()) {
+        context_.metadata.forget(key);
+    } else if (is_responsible(key) && !std::exchange(topic.is_logged, true)) {
+        context_.services.log.write(
+            LogLevel::warning,
+            fmt::format("tiered storage: the metadata does not explain the remote segments of "
+                        "topic {0}: keeping them until `ottla topic purge {0} --id {1}`",
+                        log.topic(), to_string(key.topic_id)));
     }
-    co_return fail(ErrorCode::not_controller);
 }
 
 Task<> DeletedTopics::check() {
-    // A deposed controller has resigned by then.
-    static constexpr Duration kDelay = std::chrono::seconds(30);
     constexpr size_t kMaxPartitionsAtOnce = 8;
     const std::vector<PartitionKey> keys = co_await find_missing();
-    const auto is_overdue = [now = context_.runtime.now()](const auto& entry) {
-        return !entry.second.is_deleted && now - entry.second.since >= kDelay;
-    };
-    if (std::ranges::any_of(missing_, is_overdue)) {
-        const Status is_current = co_await catch_up_with_controller();
-        for (auto& entry : missing_) {
-            if (is_current && is_overdue(entry))
-                entry.second.is_deleted = !context_.services.metadata.image().topic(entry.first);
-        }
-    }
     auto remove = [this, &keys](size_t i) { return remove_segments(keys[i]); };
     (void)co_await fan_out(context_.runtime, keys.size(), kMaxPartitionsAtOnce, remove);
 }
 
 Task<Status> DeletedTopics::remove_segments(PartitionKey key) {
-    if (!missing_.at(key.topic_id).is_deleted) co_return Status();
+    if (Missing& topic = missing_.at(key.topic_id); !topic.is_deleted) {
+        note_unexplained(key, topic);
+        co_return Status();
+    }
     while (!context_.metadata.of(key).segments().empty()) {
-        if (!is_responsible(key)) co_return Status();
+        if (!is_responsible(key) || context_.services.metadata.image().topic(key.topic_id))
+            co_return Status();
         const RemoteLog& log = context_.metadata.of(key);
         const remote::RemotePartition partition{log.topic(), key.topic_id, key.index};
         std::vector<RemoteSegment> segments;

@@ -2,8 +2,8 @@
 // DeletedTopics: deletes the remote segments of topics that no longer exist. The leader of their metadata partition does
 // that, so a crash during the deletion leaks nothing.
 //
-// Invariant: a topic that this node's metadata does not show *yet* is never taken for deleted. Either an earlier image had
-// it, or it is still missing after a delay, in metadata that is as new as the active controller's.
+// Invariant: absence is no evidence. Segments go only if the metadata says that their topic has left the trash, or if
+// this process has seen the topic disappear.
 #pragma once
 
 #include <map>
@@ -26,11 +26,12 @@ private:
     struct Missing {
         Instant since;
         bool is_deleted = false;
+        bool is_logged = false;
     };
 
     Task<std::vector<PartitionKey>> find_missing();
     [[nodiscard]] bool is_responsible(const PartitionKey& key) const;
-    Task<Status> catch_up_with_controller();
+    void note_unexplained(const PartitionKey& key, Missing& topic);
     Task<Status> remove_segments(PartitionKey key);
 
     const TieringContext& context_;

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/trash.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "ottla/sync.h"
+#include "protocol/delete_topics.h"
+#include "protocol/describe_cluster.h"
+#include "protocol/describe_log_dirs.h"
+
+namespace ottla::client {
+namespace {
+
+using protocol::DescribeLogDirsResponse;
+
+Status status_of(int16_t wire, const std::optional<std::string>& message) {
+    const auto code = static_cast<ErrorCode>(wire);
+    if (code == ErrorCode::none) return {};
+    return fail(code, message.value_or(std::string(name_of(code))));
+}
+
+Task<Result<DescribeLogDirsResponse>> request_trash(Client& client,
+                                                    Endpoint address,
+                                                    Uuid held,
+                                                    Instant deadline) {
+    const Instant connected_by =
+        std::min(deadline, client.runtime().now() + std::chrono::seconds(5));
+    CO_TRY(Connection* const connection, co_await client.at(std::move(address), connected_by));
+    protocol::DescribeLogDirsRequest request{.ottla_trash = true, .ottla_hold_id = held};
+    request.topics.emplace();
+    CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
+    CO_TRY_STATUS(status_of(response.error_code, {}));
+    if (!response.ottla_has_trash)
+        co_return fail(ErrorCode::unsupported_version,
+                       "it runs Kafka or a version without the trash");
+    co_return response;
+}
+
+void add_response(TrashSurvey& survey, int32_t broker, const DescribeLogDirsResponse& response) {
+    for (const auto& directory : response.results) {
+        if (directory.error_code != 0)
+            survey.gaps.push_back(
+                fmt::format("{} of broker {} is offline", directory.log_dir, broker));
+    }
+    for (const auto& listed : response.ottla_trash) {
+        TrashedTopic& topic = survey.topics[listed.topic_id];
+        topic.id = listed.topic_id;
+        const auto state = static_cast<TrashState>(std::clamp<int8_t>(listed.state, 0, 2));
+        if (state < topic.state || topic.name.empty()) topic.name = listed.name;
+        topic.state = std::min(topic.state, state);
+        topic.since_ms = std::max(topic.since_ms, listed.since_ms);
+        topic.expires_ms = std::max(topic.expires_ms, listed.expires_ms);
+        topic.partitions = std::max(topic.partitions, listed.partitions);
+        topic.is_busy = topic.is_busy || listed.is_busy;
+        for (const auto& log : listed.logs) {
+            topic.bytes += log.bytes;
+            topic.has_remote_part = topic.has_remote_part || log.has_remote_part;
+            topic.copies.push_back({log.partition, broker, log.directory, log.last_epoch,
+                                    log.end_offset, log.is_complete});
+        }
+    }
+}
+
+Task<Result<TrashSurvey>> survey_once(Client& client, Uuid held, Instant deadline) {
+    CO_TRY(Connection* const first, co_await client.any(deadline));
+    protocol::DescribeClusterRequest request;
+    request.include_fenced_brokers = true;
+    CO_TRY(const auto cluster, co_await first->call(std::move(request), deadline));
+    CO_TRY_STATUS(status_of(cluster.error_code, cluster.error_message));
+    TrashSurvey survey;
+    std::vector<int32_t> brokers;
+    std::vector<Task<Result<DescribeLogDirsResponse>>> requests;
+    for (const auto& one : cluster.brokers) {
+        if (one.is_fenced) {
+            survey.gaps.push_back(fmt::format("broker {} is fenced", one.broker_id));
+            continue;
+        }
+        brokers.push_back(one.broker_id);
+        requests.push_back(
+            request_trash(client, {one.host, static_cast<uint16_t>(one.port)}, held, deadline));
+    }
+    const auto responses = co_await when_all(client.runtime(), std::move(requests));
+    const bool has_any =
+        std::ranges::any_of(responses, [](const auto& one) { return one.has_value(); });
+    for (size_t i = 0; i < responses.size(); ++i) {
+        if (responses[i]) {
+            add_response(survey, brokers[i], *responses[i]);
+            continue;
+        }
+        survey.gaps.push_back(
+            fmt::format("broker {}: {}", brokers[i], responses[i].error().detail));
+        if (!has_any) co_return fail(responses[i].error().code, survey.gaps.back());
+    }
+    // Without a recorded ISR, only the longest of all copies is known to be complete.
+    for (auto& [id, topic] : survey.topics) {
+        if (topic.state != TrashState::unexplained) continue;
+        const bool knows_all =
+            survey.gaps.empty() && !topic.is_busy &&
+            std::ranges::all_of(topic.copies, [](const auto& copy) { return copy.is_complete; });
+        for (auto& copy : topic.copies) copy.is_complete = knows_all;
+    }
+    co_return survey;
+}
+
+}  // namespace
+
+bool TrashedTopic::is_complete() const {
+    std::set<int32_t> complete;
+    for (const auto& copy : copies) {
+        if (copy.is_complete) complete.insert(copy.partition);
+    }
+    return partitions > 0 && std::cmp_equal(complete.size(), partitions);
+}
+
+Task<Result<TrashSurvey>> survey_trash(Client& client, Uuid held, Instant deadline) {
+    Runtime& runtime = client.runtime();
+    const Instant last_attempt = runtime.now() + (deadline - runtime.now()) / 2;
+    while (true) {
+        CO_TRY(TrashSurvey survey, co_await survey_once(client, held, deadline));
+        const bool is_busy =
+            std::ranges::any_of(survey.topics, [](const auto& one) { return one.second.is_busy; });
+        if (!is_busy || runtime.now() >= last_attempt) co_return survey;
+        CO_TRY_STATUS(co_await runtime.sleep_for(std::chrono::milliseconds(100)));
+    }
+}
+
+Task<Result<UndeleteResult>> undelete_topic(Client& client,
+                                            TrashedTopic topic,
+                                            UndeleteOptions options,
+                                            Instant deadline) {
+    if (topic.is_busy)
+        co_return fail(ErrorCode::request_timed_out,
+                       "the brokers are still setting its logs aside; try again");
+    protocol::CreateTopicsRequest request{.validate_only = options.validates_only};
+    auto& wanted = request.topics.emplace_back();
+    wanted.name = options.name;
+    wanted.ottla_undelete_id = topic.id;
+    wanted.ottla_accept_loss = options.accepts_loss;
+    wanted.ottla_adopts = topic.state == TrashState::unexplained;
+    wanted.ottla_copies = std::move(topic.copies);
+    if (wanted.ottla_adopts && topic.has_remote_part)
+        options.configs.emplace("remote.storage.enable", "true");
+    for (const auto& [name, value] : options.configs) wanted.configs.push_back({name, value});
+    CO_TRY(Connection* const connection, co_await client.any(deadline));
+    CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
+    if (response.topics.size() != 1)
+        co_return fail(ErrorCode::malformed,
+                       "the CreateTopics response does not match the request");
+    CO_TRY_STATUS(status_of(response.topics[0].error_code, response.topics[0].error_message));
+    client.forget(options.name);
+    co_return std::move(response.topics[0]);
+}
+
+Task<Status> purge_topic(Client& client, Uuid id, Instant deadline) {
+    protocol::DeleteTopicsRequest request{.timeout_ms = 30'000, .ottla_purge = {id}};
+    CO_TRY(Connection* const connection, co_await client.any(deadline));
+    CO_TRY(const auto response, co_await connection->call(std::move(request), deadline));
+    if (response.responses.empty())
+        co_return fail(ErrorCode::unsupported_version,
+                       "the broker or the controller runs Kafka or a version without the trash");
+    co_return status_of(response.responses[0].error_code, response.responses[0].error_message);
+}
+
+}  // namespace ottla::client

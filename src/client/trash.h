@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// The trash of a cluster, as its brokers report it, and the requests that undelete or purge a topic.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/trash_state.h"
+#include "client/client.h"
+#include "protocol/create_topics.h"
+
+namespace ottla::client {
+
+struct TrashedTopic {
+    Uuid id;
+    std::string name;
+    TrashState state = TrashState::purging;
+    int64_t since_ms = -1;
+    int64_t expires_ms = -1;
+    int32_t partitions = 0;
+    /// Of all replicas, without remote segments.
+    int64_t bytes = 0;
+    bool has_remote_part = false;
+    /// A broker is still setting logs aside.
+    bool is_busy = false;
+    std::vector<protocol::CreateTopicsRequest::OttlaCopy> copies;
+
+    /// Every partition has a copy with all its acknowledged records.
+    [[nodiscard]] bool is_complete() const;
+};
+
+struct TrashSurvey {
+    std::map<Uuid, TrashedTopic> topics;
+    /// A sentence for each registered broker or log directory that could not be examined.
+    std::vector<std::string> gaps;
+};
+
+/// Unless `held` is zero, only that topic, which the brokers then keep for an undelete. It waits, for at
+/// most half the time, for logs that are still being set aside.
+Task<Result<TrashSurvey>> survey_trash(Client& client, Uuid held, Instant deadline);
+
+struct UndeleteOptions {
+    std::string name;
+    bool accepts_loss = false;
+    std::map<std::string, std::string> configs;
+    bool validates_only = false;
+};
+using UndeleteResult = protocol::CreateTopicsResponse::CreatableTopicResult;
+/// eligible_leaders_not_available: a partition has no complete copy.
+Task<Result<UndeleteResult>> undelete_topic(Client& client,
+                                            TrashedTopic topic,
+                                            UndeleteOptions options,
+                                            Instant deadline);
+/// Returns when the metadata has recorded it.
+Task<Status> purge_topic(Client& client, Uuid id, Instant deadline);
+
+}  // namespace ottla::client

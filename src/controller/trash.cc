@@ -1,0 +1,357 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/trash.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <ranges>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "base/coordinator_topics.h"
+#include "base/uuid.h"
+#include "controller/placement.h"
+#include "controller/refusal.h"
+#include "metadata/extensions.h"
+#include "metadata/trash.h"
+
+namespace ottla::controller {
+namespace {
+
+using metadata::ConfigValues;
+using metadata::MetadataImage;
+using metadata::TrashEntry;
+using Records = std::vector<protocol::MetadataRecord>;
+using Undelete = protocol::CreateTopicsRequest::CreatableTopic;
+using Copy = protocol::CreateTopicsRequest::OttlaCopy;
+
+constexpr auto kTopicResource = static_cast<int8_t>(metadata::ResourceType::topic);
+constexpr int64_t kDayMs = 86'400'000;
+/// For this long, a node or a store that was down still learns that a topic is gone for good.
+constexpr int64_t kMarkerRetentionMs = 30 * kDayMs;
+
+ConfigValues marker(std::string_view key, int64_t value) {
+    return {{std::string(key), std::to_string(value)}};
+}
+
+/// Only the objects in a remote store need evidence after the entry has gone.
+ConfigValues expired_entry(const MetadataImage& image, WallTime now) {
+    if (!image.topic(kRemoteMetadataTopic.name)) return {};
+    return marker(metadata::kTrashExpired, now.value());
+}
+
+void replace_entry(const MetadataImage& image,
+                   const Uuid& id,
+                   const ConfigValues& values,
+                   Records& records) {
+    const std::string name = TrashEntry::resource_name(id);
+    const ConfigValues& old = image.config(metadata::ResourceType::topic, name);
+    if (old == values) return;
+    for (const auto& [key, value] : values)
+        records.emplace_back(protocol::ConfigRecord{kTopicResource, name, key, value});
+    for (const auto& [key, value] : std::views::reverse(old)) {
+        if (!values.contains(key))
+            records.emplace_back(protocol::ConfigRecord{kTopicResource, name, key, std::nullopt});
+    }
+}
+
+/// What stays in the entry of an undeleted topic while that exists.
+ConfigValues live_entry(const MetadataImage& image, const Uuid& id) {
+    const auto epoch = TrashEntry(image, id).number(metadata::kTrashRestored);
+    return epoch && image.topic(id) ? marker(metadata::kTrashRestored, *epoch) : ConfigValues();
+}
+
+struct PartitionCopies {
+    metadata::DeletedPartition before;
+    std::vector<Copy> copies;
+};
+
+auto rank_of(const Copy& copy) {
+    return std::tuple(copy.is_complete, copy.last_epoch, copy.end_offset);
+}
+
+/// The copies on active brokers, the best first.
+Result<std::vector<PartitionCopies>> sort_copies(const MetadataImage& image,
+                                                 const Undelete& wanted) {
+    const TrashEntry entry(image, wanted.ottla_undelete_id);
+    const bool adopts = !entry.deleted();
+    std::vector<PartitionCopies> partitions;
+    for (metadata::DeletedPartition& one : entry.partitions())
+        partitions.push_back({std::move(one), {}});
+    for (Copy copy : wanted.ottla_copies) {
+        if (copy.partition < 0 || copy.partition >= metadata::kMaxTrashPartitions)
+            return fail(ErrorCode::invalid_request,
+                        fmt::format("Invalid partition {}.", copy.partition));
+        const auto index = static_cast<size_t>(copy.partition);
+        if (index >= partitions.size()) partitions.resize(index + 1);
+        const BrokerId broker{copy.broker_id};
+        if (!is_active(image, broker) || !serves(*image.broker(broker), copy.directory)) {
+            if (wanted.ottla_accept_loss || !adopts) continue;
+            return fail(ErrorCode::broker_not_available,
+                        fmt::format("Broker {} has a log of the topic, but cannot serve it now.",
+                                    copy.broker_id));
+        }
+        if (!adopts && std::ranges::count(partitions[index].before.complete, broker) == 0)
+            copy.is_complete = false;
+        partitions[index].copies.push_back(copy);
+    }
+    const int32_t max_epoch = entry.deleted().value_or(metadata::DeletedTopic()).max_epoch;
+    for (PartitionCopies& one : partitions) {
+        // If lost metadata had undeleted the topic already, the entry has an old ISR.
+        const bool is_outdated = !adopts && std::ranges::any_of(one.copies, [&](const Copy& copy) {
+            return copy.last_epoch > max_epoch;
+        });
+        for (Copy& copy : one.copies) copy.is_complete = copy.is_complete && !is_outdated;
+        std::ranges::sort(one.copies, std::greater(), [](const Copy& copy) {
+            return std::tuple(rank_of(copy), -copy.broker_id, copy.directory);
+        });
+    }
+    return partitions;
+}
+
+/// The old replicas in their order, and the brokers that have a copy. Empty if none is active.
+NewPartition place_on_copies(const MetadataImage& image,
+                             const PartitionCopies& partition,
+                             size_t index) {
+    NewPartition placed;
+    const auto add = [](std::vector<BrokerId>& brokers, BrokerId broker) {
+        if (std::ranges::count(brokers, broker) == 0) brokers.push_back(broker);
+    };
+    for (const BrokerId broker : partition.before.replicas) {
+        if (image.broker(broker) != nullptr) add(placed.replicas, broker);
+    }
+    const bool is_new = placed.replicas.empty();
+    std::set<BrokerId> best;
+    for (const Copy& copy : partition.copies) {
+        // Logs whose end is unknown may differ.
+        const bool is_best = best.empty() || (copy.end_offset >= 0 &&
+                                              rank_of(copy) == rank_of(partition.copies.front()));
+        if (is_best) best.emplace(copy.broker_id);
+        if (is_best || is_new) add(placed.replicas, BrokerId{copy.broker_id});
+    }
+    if (is_new && !placed.replicas.empty())
+        std::ranges::rotate(
+            placed.replicas,
+            placed.replicas.begin() + static_cast<ptrdiff_t>(index % placed.replicas.size()));
+    for (const BrokerId broker : placed.replicas) {
+        if (best.empty() ? placed.isr.empty() && is_active(image, broker) : best.contains(broker))
+            placed.isr.push_back(broker);
+    }
+    return placed;
+}
+
+Result<std::vector<protocol::PartitionRecord>> partition_records(
+    const MetadataImage& image, const Uuid& id, std::span<const PartitionCopies> partitions) {
+    int64_t epoch = TrashEntry(image, id).deleted().value_or(metadata::DeletedTopic()).max_epoch;
+    size_t replicas = 1;
+    for (const PartitionCopies& one : partitions) {
+        for (const Copy& copy : one.copies) epoch = std::max<int64_t>(epoch, copy.last_epoch);
+        replicas = std::max({replicas, one.copies.size(), one.before.replicas.size()});
+    }
+    if (epoch > INT32_MAX / 2)
+        return fail(ErrorCode::invalid_request, "The leader epoch is too high.");
+    replicas = std::max<size_t>(std::min(replicas, image.brokers.size()), 1);
+    std::vector<protocol::PartitionRecord> records;
+    for (const PartitionCopies& one : partitions) {
+        NewPartition placed = place_on_copies(image, one, records.size());
+        if (placed.isr.empty()) {
+            TRY(const auto fresh,
+                place_replicas(image, 1, static_cast<int16_t>(replicas), records.size()));
+            placed = fresh.front();
+            placed.isr.resize(1);
+        }
+        auto record = new_partition(image, id, static_cast<int32_t>(records.size()), placed);
+        record.leader_epoch = record.partition_epoch =
+            static_cast<int32_t>(epoch + metadata::kUndeleteEpochGap);
+        for (size_t i = 0; i < record.replicas.size(); ++i) {
+            const auto copy = std::ranges::find(one.copies, record.replicas[i], &Copy::broker_id);
+            if (copy != one.copies.end()) record.directories[i] = copy->directory;
+        }
+        records.push_back(std::move(record));
+    }
+    return records;
+}
+
+/// The request for the topic's name and settings, which are checked like those of any new topic.
+protocol::CreateTopicsRequest plain_request(const TrashEntry& entry,
+                                            const Undelete& wanted,
+                                            int32_t leader) {
+    ConfigValues config = entry.topic_config();
+    if (!entry.deleted()) {
+        // The settings are unknown, and no default may discard what was kept.
+        const CoordinatorTopic* const internal = find_system_topic(wanted.name);
+        const bool is_compacted =
+            internal != nullptr ? internal->is_compacted : wanted.name == metadata::kSchemasTopic;
+        config = {{"cleanup.policy", is_compacted ? "compact" : "delete"},
+                  {"retention.bytes", "-1"},
+                  {"retention.ms", "-1"}};
+    }
+    Undelete topic{wanted.name, -1, -1, {{0, {leader}}}, wanted.configs};
+    for (const auto& given : wanted.configs) config.erase(given.name);
+    for (const auto& [name, value] : config) topic.configs.push_back({name, value});
+    return {.topics = {std::move(topic)}};
+}
+
+Status check_undelete(const MetadataImage& image, const Undelete& wanted) {
+    const Uuid& id = wanted.ottla_undelete_id;
+    if (const metadata::TopicPtr live = image.topic(id))
+        return fail(ErrorCode::topic_already_exists,
+                    fmt::format("Topic id {} is in use by topic '{}'.", to_string(id), live->name));
+    const TrashEntry entry(image, id);
+    const std::optional<metadata::DeletedTopic> deleted = entry.deleted();
+    if (!deleted && (!wanted.ottla_adopts || entry.number(metadata::kTrashPurged)))
+        return fail(ErrorCode::unknown_topic_id, "The topic is no longer in the trash.");
+    const bool is_internal = find_system_topic(wanted.name) != nullptr ||
+                             metadata::is_registry_topic(image, wanted.name);
+    if (deleted && is_internal && deleted->name != wanted.name)
+        return fail(ErrorCode::invalid_request,
+                    "Another topic cannot take the name of an internal one.");
+    const BrokerId old = metadata::first_node_below(image, metadata::kTrashLevel);
+    if (old == kNoBroker) return {};
+    return fail(
+        ErrorCode::policy_violation,
+        fmt::format("Node {} runs Kafka or a version without the trash: upgrade or unregister it.",
+                    old.value()));
+}
+
+Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controller& controller,
+                                                                 const Undelete& wanted) {
+    const MetadataImage& image = controller.image();
+    const Uuid& id = wanted.ottla_undelete_id;
+    TRY_STATUS(check_undelete(image, wanted));
+    TRY(const auto partitions, sort_copies(image, wanted));
+    if (partitions.empty()) return fail(ErrorCode::invalid_request, "The topic has no partitions.");
+    std::vector<int64_t> ends;
+    std::vector<int32_t> incomplete;
+    for (const PartitionCopies& one : partitions) {
+        const Copy best = one.copies.empty() ? Copy() : one.copies.front();
+        if (!best.is_complete) incomplete.push_back(static_cast<int32_t>(ends.size()));
+        ends.push_back(best.end_offset);
+    }
+    if (!incomplete.empty() && !wanted.ottla_accept_loss) {
+        return fail(ErrorCode::eligible_leaders_not_available,
+                    fmt::format("No running broker is known to have every record of {} of {} "
+                                "partition(s), first of partition {}.",
+                                incomplete.size(), partitions.size(), incomplete.front()));
+    }
+    TRY(const auto records, partition_records(image, id, partitions));
+    auto decision = controller.create_topics(
+        plain_request(TrashEntry(image, id), wanted, records.front().leader), std::span(&id, 1));
+    auto& result = decision.response.topics.front();
+    if (result.error_code != 0) return decision;
+    CHECK(std::holds_alternative<protocol::PartitionRecord>(decision.records.back()),
+          "the placeholder partition comes last");
+    decision.records.pop_back();
+    decision.records.insert(decision.records.end(), records.begin(), records.end());
+    replace_entry(image, id, marker(metadata::kTrashRestored, records.front().leader_epoch),
+                  decision.records);
+    result.num_partitions = static_cast<int32_t>(records.size());
+    result.replication_factor = static_cast<int16_t>(records.front().replicas.size());
+    result.ottla_end_offsets = std::move(ends);
+    result.ottla_incomplete = std::move(incomplete);
+    return decision;
+}
+
+}  // namespace
+
+protocol::ConfigRecord default_trash_retention() {
+    return {kTopicResource, std::string(metadata::kTrashDefaults),
+            std::string(metadata::kTrashDefaultRetention), std::to_string(kDayMs)};
+}
+
+void record_deletions(const Controller& controller,
+                      const protocol::DeleteTopicsRequest& request,
+                      WallTime now,
+                      Decision<protocol::DeleteTopicsResponse>& decision) {
+    const MetadataImage& image = controller.image();
+    const bool has_trash = metadata::first_node_below(image, metadata::kTrashLevel) == kNoBroker;
+    for (protocol::MetadataRecord& record : std::exchange(decision.records, {})) {
+        if (const auto* const removal = std::get_if<protocol::RemoveTopicRecord>(&record)) {
+            const metadata::Topic& topic = *image.topic(removal->topic_id);
+            const ConfigValues& config = image.config(metadata::ResourceType::topic, topic.name);
+            const bool is_kept =
+                has_trash && metadata::trash_retention_ms(controller.settings(), config) > 0 &&
+                std::cmp_less_equal(topic.partitions.size(), metadata::kMaxTrashPartitions);
+            replace_entry(
+                image, topic.id,
+                is_kept ? TrashEntry::describe(image, topic, now) : expired_entry(image, now),
+                decision.records);
+        }
+        decision.records.push_back(std::move(record));
+    }
+    for (const Uuid& id : std::set(request.ottla_purge.begin(), request.ottla_purge.end())) {
+        auto& result = decision.response.responses.emplace_back();
+        result.topic_id = id;
+        if (request.ottla_purge.size() > kMaxRecordsPerRequest) {
+            result.error_code = wire_code(ErrorCode::policy_violation);
+            result.error_message = "Too many topics for a single request.";
+            continue;
+        }
+        ConfigValues values = live_entry(image, id);
+        values.merge(marker(metadata::kTrashPurged, now.value()));
+        replace_entry(image, id, values, decision.records);
+    }
+}
+
+bool is_undelete(const protocol::CreateTopicsRequest& request) {
+    return std::ranges::any_of(
+        request.topics, [](const Undelete& topic) { return !topic.ottla_undelete_id.is_zero(); });
+}
+
+Decision<protocol::CreateTopicsResponse> undelete_topic(
+    const Controller& controller, const protocol::CreateTopicsRequest& request) {
+    if (request.topics.size() != 1)
+        return {{},
+                refuse(request, {ErrorCode::invalid_request, "Undelete one topic per request."})};
+    auto decision = decide_undelete(controller, request.topics.front());
+    if (!decision) return {{}, refuse(request, decision.error())};
+    if (request.validate_only) decision->records.clear();
+    return *std::move(decision);
+}
+
+TrashExpiry expire_trash(const Controller& controller, WallTime now) {
+    const MetadataImage& image = controller.image();
+    TrashExpiry expiry;
+    const auto replace = [&](const Uuid& id, const ConfigValues& values) {
+        if (expiry.records.size() < kMaxRecordsPerRequest)
+            replace_entry(image, id, values, expiry.records);
+    };
+    std::vector<std::tuple<WallTime, Uuid, int32_t>> topics;
+    std::vector<std::pair<int64_t, Uuid>> markers;
+    for (const Uuid& id : TrashEntry::all_ids(image)) {
+        const TrashEntry entry(image, id);
+        auto marked = entry.number(metadata::kTrashPurged);
+        if (!marked && entry.is_discarded()) marked = entry.number(metadata::kTrashExpired);
+        if (const auto deleted = entry.deleted()) {
+            topics.emplace_back(deleted->deleted_at, id, deleted->partitions);
+        } else if (marked) {
+            markers.emplace_back(std::min(*marked, now.value()), id);
+        } else {
+            replace(id, live_entry(image, id));  // A controller may have failed within a deletion.
+        }
+    }
+    std::ranges::sort(topics, std::greater());
+    size_t count = 0;
+    int64_t partitions = 0;
+    for (const auto& [time, id, size] : topics) {
+        const WallTime end = TrashEntry(image, id).expires_at(controller.settings());
+        partitions += size;
+        if (++count > kMaxTrashTopics || partitions > metadata::kMaxTrashPartitions || end <= now)
+            replace(id, expired_entry(image, now));
+        expiry.next = std::min(expiry.next, end);
+    }
+    std::ranges::sort(markers, std::greater());
+    count = 0;
+    for (const auto& [time, id] : markers) {
+        const WallTime end{time + kMarkerRetentionMs};
+        if (++count > kMaxTrashTopics || end <= now) replace(id, live_entry(image, id));
+        expiry.next = std::min(expiry.next, end);
+    }
+    return expiry;
+}
+
+}  // namespace ottla::controller

@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/partitions/trash.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/process_stats.h"
+#include "base/settings/balancer.h"
+#include "base/settings/logs.h"
+#include "base/time_slice.h"
+#include "base/uuid.h"
+#include "config/node_facts.h"
+#include "metadata/trash.h"
+#include "ottla/fan_out.h"
+#include "ottla/workers.h"
+#include "storage/directory/kept_folder.h"
+
+namespace ottla::node {
+namespace {
+
+using broker::PartitionKey;
+using metadata::TrashEntry;
+using storage::KeepReason;
+
+constexpr size_t kParallelFolders = 8;
+/// An undelete takes effect or fails within this time.
+constexpr Duration kHoldTime = std::chrono::minutes(1);
+constexpr Duration kRemovalRetryInterval = std::chrono::seconds(30);
+constexpr Duration kMaxSpaceCheckInterval = std::chrono::seconds(5);
+/// No disk is filled faster.
+constexpr int64_t kMaxBytesPerMs = 4'000'000;
+
+PartitionKey key_of(const storage::KeptLog& log) { return {log.topic_id, log.name.partition}; }
+
+Uuid derived_id(const Uuid& id, std::string_view topic) {
+    uint64_t hash = broker::placement_hash({id, PartitionIndex{1}});
+    for (const char letter : topic) hash = broker::mix(hash + static_cast<uint8_t>(letter));
+    return make_uuid(hash, broker::mix(hash));
+}
+
+/// It leaves a margin above the health warning (health/node.cc) and the balancer's limit.
+int64_t min_free_bytes(const Settings& settings, bool has_other_brokers, int64_t size) {
+    int64_t percent = 15;
+    if (has_other_brokers && settings.text(setting::kOttlaBalancerMode) == "full")
+        percent = std::max(percent, 105 - settings.number(setting::kOttlaBalancerDiskMaxPercent));
+    int64_t reserve = std::min(settings.number(setting::kOttlaDiskReserveBytes), size);
+    if (reserve < 0) reserve = std::min<int64_t>(size / 8, 256LL << 20U);
+    return std::max(size / 100 * percent, 3 * reserve);
+}
+
+}  // namespace
+
+Trash::Trash(const broker::Services& services, Logger& log)
+    : services_(services),
+      runtime_(services.ports.runtime),
+      log_(log),
+      changed_(runtime_),
+      background_(runtime_) {}
+
+void Trash::found(const std::vector<storage::KeptLog>& logs,
+                  const std::vector<storage::ServedDirectory>& directories) {
+    for (const storage::ServedDirectory& directory : directories) {
+        if (!directory.failure) directories_.emplace(directory.path, directory.directory_id);
+    }
+    for (const storage::KeptLog& log : logs) add(log);
+}
+
+void Trash::add(const storage::KeptLog& log) {
+    if (directories_.contains(log.log_dir))
+        entries_.insert_or_assign({key_of(log), log.log_dir}, Entry{log, {}});
+}
+
+void Trash::follow(metadata::ImagePtr image, bool may_have_changed) {
+    const bool is_first = std::exchange(image_, std::move(image)) == nullptr;
+    if (is_first) background_.spawn(run());
+    if (!may_have_changed || entries_.empty()) return;
+    is_check_due_ = true;
+    changed_.notify_all();
+}
+
+storage::KeptLog Trash::as_unexplained(const metadata::MetadataImage& image,
+                                       const PartitionKey& key,
+                                       const TopicPartition& name) const {
+    Uuid id = key.topic_id;
+    while (id.is_zero() || image.topic(id) ||
+           TrashEntry(image, id).number(metadata::kTrashPurged) ||
+           (id != key.topic_id && TrashEntry(image, id).deleted()) ||
+           directory_of({id, key.index}) || arriving_.contains({id, key.index}))
+        id = derived_id(id, name.topic);
+    storage::KeptLog kept{name, id, KeepReason::unexplained, {}};
+    log_.write(LogLevel::warning,
+               fmt::format("the metadata does not explain the log {}-{} of topic id {}: setting it "
+                           "aside as {}; see `ottla topic trash`",
+                           name.topic, name.partition.value(), to_string(key.topic_id),
+                           storage::kept_folder_name(kept)));
+    return kept;
+}
+
+std::optional<std::string> Trash::directory_of(const PartitionKey& key,
+                                               const Uuid& assigned) const {
+    std::optional<std::string> found;
+    for (auto at = entries_.lower_bound({key, {}}); at != entries_.end() && at->first.first == key;
+         ++at) {
+        if (!found || directories_.at(at->first.second) == assigned) found = at->first.second;
+    }
+    return found;
+}
+
+bool Trash::claim(const PartitionKey& key) {
+    if (!directory_of(key) && !arriving_.contains(key)) return false;
+    claimed_.insert(key);
+    return true;
+}
+
+void Trash::on_planned(const FileWork& work) {
+    if (work.keep_as) arriving_.insert(key_of(*work.keep_as));
+}
+
+void Trash::on_start(FileWork& work) {
+    if (!work.restores) return;
+    const auto found = entries_.find({work.key, work.log_dir});
+    if (found == entries_.end() || found->second.is_being_removed) return;
+    work.kept = std::move(found->second.log);
+    entries_.erase(found);
+}
+
+void Trash::on_end(FileWork& work) {
+    if (work.keep_as) arriving_.erase(arriving_.find(key_of(*work.keep_as)));
+    if (work.restores && !work.kept && !arriving_.contains(work.key)) release(work.key);
+    if (work.kept) add(*std::exchange(work.kept, std::nullopt));
+    if (!std::exchange(is_check_due_, true)) changed_.notify_all();
+}
+
+TrashState Trash::state_of(const Entry& entry) const {
+    const TrashEntry recorded(*image_, entry.log.topic_id);
+    if (entry.is_being_removed || recorded.number(metadata::kTrashPurged))
+        return TrashState::purging;
+    if (entry.log.reason == KeepReason::unexplained) return TrashState::unexplained;
+    return recorded.deleted() ? TrashState::deleted : TrashState::purging;
+}
+
+Task<std::vector<Trash::Key>> Trash::keys_of(Uuid topic) {
+    std::vector<Key> keys;
+    TimeSlice slice(runtime_);
+    auto at = entries_.lower_bound({{topic, PartitionIndex{0}}, {}});
+    while (at != entries_.end() && (topic.is_zero() || at->second.log.topic_id == topic)) {
+        keys.push_back(at->first);
+        if (slice.is_over()) co_await slice.yield();
+        at = entries_.upper_bound(keys.back());
+    }
+    co_return keys;
+}
+
+// Listing.
+
+health::Tally Trash::unexplained() const {
+    health::Tally tally;
+    for (const auto& [key, entry] : entries_) {
+        if (entry.log.reason == KeepReason::unexplained && !claimed_.contains(key.first))
+            tally.add(entry.log.name.topic, entry.log.name.partition.value());
+    }
+    return tally;
+}
+
+Task<Status> Trash::read_details(Key key) {
+    auto found = entries_.find(key);
+    if (found == entries_.end() || (found->second.is_read && found->second.details))
+        co_return Status();
+    const auto content = co_await storage::read_kept_log(services_.ports.files, found->second.log);
+    found = entries_.find(key);
+    if (found == entries_.end()) co_return Status();
+    found->second.is_read = true;
+    found->second.details.reset();
+    if (!content) {
+        // The operator may have removed the folder by hand.
+        if (content.error().code == ErrorCode::not_found &&
+            found->second.log.reason == KeepReason::unexplained)
+            entries_.erase(found);
+        co_return Status();
+    }
+    const storage::FoundLog& log = content->log;
+    found->second.details = Details{
+        log.name.topic,
+        content->since,
+        {.partition = key.first.index.value(),
+         .directory = directories_.at(key.second),
+         .bytes = static_cast<int64_t>(content->bytes),
+         .last_epoch = log.epochs && !log.epochs->empty() ? log.epochs->back().epoch.value() : -1,
+         .end_offset = log.end.value_or(kNoOffset).value(),
+         .has_remote_part = log.tiered_start.has_value(),
+         .is_complete = log.end.has_value()}};
+    co_return Status();
+}
+
+std::optional<broker::TrashListing::value_type> Trash::describe(const Uuid& id) const {
+    const PartitionKey first{id, PartitionIndex{0}};
+    const TrashEntry recorded(*image_, id);
+    const std::optional<metadata::DeletedTopic> deleted = recorded.deleted();
+    const std::vector<metadata::DeletedPartition> partitions = recorded.partitions();
+    broker::TrashListing::value_type topic{.topic_id = id};
+    const auto arriving = arriving_.lower_bound(first);
+    topic.is_busy = arriving != arriving_.end() && arriving->topic_id == id;
+    TrashState state = deleted ? TrashState::deleted : TrashState::purging;
+    for (auto at = entries_.lower_bound({first, {}});
+         at != entries_.end() && at->second.log.topic_id == id; ++at) {
+        const Entry& entry = at->second;
+        if (claimed_.contains(at->first.first)) continue;
+        topic.name = entry.details ? entry.details->topic : entry.log.name.topic;
+        const TrashState own = state_of(entry);
+        state = std::min(state, own);
+        // It has arrived during this listing.
+        if (!entry.is_read) topic.is_busy = true;
+        if (!entry.details || own == TrashState::purging) continue;
+        ListedLog& log = topic.logs.emplace_back(entry.details->log);
+        topic.since_ms = entry.details->since.value();
+        topic.partitions = std::min(log.partition, metadata::kMaxTrashPartitions) + 1;
+        const auto index = static_cast<size_t>(log.partition);
+        if (deleted && (index >= partitions.size() ||
+                        std::ranges::count(partitions[index].complete, services_.node.id) == 0))
+            log.is_complete = false;
+    }
+    topic.state = std::to_underlying(state);
+    if (deleted) {
+        topic.name = deleted->name;
+        topic.since_ms = deleted->deleted_at.value();
+        topic.expires_ms = recorded.expires_at(services_.metadata.settings()).value();
+        topic.partitions = deleted->partitions;
+    }
+    if (topic.name.empty() && !topic.is_busy) return std::nullopt;
+    return topic;
+}
+
+Task<broker::TrashListing> Trash::list(Uuid held) {
+    broker::TrashListing listing;
+    if (!image_) co_return listing;
+    std::set<Uuid> ids{held};
+    if (held.is_zero()) {
+        for (const PartitionKey& key : arriving_) ids.insert(ids.end(), key.topic_id);
+    }
+    const std::vector<Key> keys = co_await keys_of(held);
+    if (held.is_zero()) {
+        auto collect = [&keys, &ids, image = image_] {
+            for (const Uuid& id : TrashEntry::all_ids(*image)) ids.insert(id);
+            for (const Key& key : keys) ids.insert(key.first.topic_id);
+            return true;
+        };
+        (void)co_await run_on_worker(runtime_, collect);
+    } else if (!keys.empty()) {
+        held_[held] = runtime_.now() + kHoldTime;
+        // An undelete relies on what the files say now.
+        for (const Key& key : keys) {
+            if (const auto found = entries_.find(key); found != entries_.end())
+                found->second.is_read = false;
+        }
+    }
+    auto read = [this, &keys](size_t i) { return read_details(keys[i]); };
+    (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, read);
+    TimeSlice slice(runtime_);
+    for (const Uuid& id : ids) {
+        if (auto topic = describe(id)) listing.push_back(*std::move(topic));
+        if (slice.is_over()) co_await slice.yield();
+    }
+    co_return listing;
+}
+
+// Removal.
+
+Task<> Trash::run() {
+    constexpr Duration kMinInterval = std::chrono::milliseconds(10);
+    while (!background_.is_stopped()) {
+        std::erase_if(held_, [this](const auto& one) { return one.second <= runtime_.now(); });
+        if (std::exchange(is_check_due_, false) || next_retry_ <= runtime_.now()) {
+            next_retry_ = kNever;
+            std::vector<Key> keys = co_await keys_of({});
+            co_await remove_all(std::move(keys), /*needs_space=*/false);
+        }
+        Duration interval = kMaxSpaceCheckInterval;
+        for (const auto& [path, id] : directories_) {
+            if (entries_.empty()) break;
+            int64_t left = co_await headroom(path);
+            if (left < 0) co_await make_space(path);
+            if (left < 0) left = co_await headroom(path);
+            const Duration until_pressed = std::chrono::milliseconds(left / kMaxBytesPerMs);
+            if (left >= 0) interval = std::min(interval, until_pressed);
+        }
+        const Instant next = entries_.empty() ? kNever : runtime_.now() + interval;
+        if (!is_check_due_) (void)co_await background_.wait(changed_, next);
+        // A check takes longer in a larger trash, so changes are collected for longer.
+        const auto pause = std::chrono::microseconds(is_check_due_ ? 20 * entries_.size() : 0);
+        (void)co_await background_.sleep_for(kMinInterval + std::min<Duration>(pause, interval));
+    }
+}
+
+Task<Status> Trash::remove(Key key, bool needs_space) {
+    auto found = entries_.find(key);
+    if (found == entries_.end() || claimed_.contains(key.first) || arriving_.contains(key.first) ||
+        background_.is_stopped())
+        co_return Status();
+    const TrashState state = state_of(found->second);
+    const bool gives_way =
+        needs_space && state == TrashState::deleted && !held_.contains(key.first.topic_id);
+    if (state != TrashState::purging && !gives_way) co_return Status();
+    found->second.is_being_removed = true;
+    const storage::KeptLog log = found->second.log;
+    const Status removed = co_await storage::remove_kept_log(services_.ports.files, log);
+    found = entries_.find(key);
+    if (removed && found != entries_.end() && found->second.is_being_removed) entries_.erase(found);
+    if (!removed && std::exchange(next_retry_, runtime_.now() + kRemovalRetryInterval) == kNever) {
+        log_.write(LogLevel::warning, fmt::format("trash: failed to remove {}, will retry: {}",
+                                                  storage::kept_path(log), removed.error().detail));
+    }
+    co_return Status();
+}
+
+Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {
+    auto each = [&](size_t i) { return remove(keys[i], needs_space); };
+    (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, each);
+}
+
+Task<int64_t> Trash::headroom(std::string log_dir) {
+    Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
+    if (!space || space->size == 0) co_return INT64_MAX;
+    if (const ProcessStats* const stats = process_stats(runtime_)) {
+        auto measure = [&] { return stats->reserved_disk_bytes(log_dir); };
+        const uint64_t reserved = co_await run_on_worker(runtime_, measure);
+        space->size -= std::min(space->size, reserved);
+    }
+    const auto bounded = [](uint64_t bytes) {
+        return static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 4));
+    };
+    co_return bounded(space->free) - min_free_bytes(services_.metadata.settings(),
+                                                    image_->brokers.size() > 1,
+                                                    bounded(space->size));
+}
+
+Task<> Trash::make_space(std::string log_dir) {
+    const std::vector<Key> keys = co_await keys_of({});
+    std::map<std::tuple<WallTime, std::string, Uuid>, std::vector<Key>> oldest_first;
+    TimeSlice slice(runtime_);
+    for (const Key& key : keys) {
+        if (slice.is_over()) co_await slice.yield();
+        const Uuid& id = key.first.topic_id;
+        const auto found = entries_.find(key);
+        if (key.second != log_dir || found == entries_.end() || held_.contains(id) ||
+            state_of(found->second) != TrashState::deleted)
+            continue;
+        if (const auto topic = TrashEntry(*image_, id).deleted())
+            oldest_first[{topic->deleted_at, topic->name, id}].push_back(key);
+    }
+    for (auto& [topic, logs] : oldest_first) {
+        log_.write(
+            LogLevel::warning,
+            fmt::format(
+                "trash: {} is short of space: removing {} log(s) of the deleted topic {} early",
+                log_dir, logs.size(), std::get<std::string>(topic)));
+        co_await remove_all(std::move(logs), /*needs_space=*/true);
+        const int64_t left = co_await headroom(log_dir);
+        if (left >= 0 || background_.is_stopped()) break;
+    }
+}
+
+}  // namespace ottla::node

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Trash: the logs that this broker has set aside (storage/directory/kept_log.h). It lives on the
+// control shard. The PartitionManager moves logs in and out, and this class lists and removes them.
+//
+// Invariants:
+//   - An unexplained log is removed only after the metadata has recorded `topic purge` of its id.
+//   - A deleted topic's log is removed once the topic has left the trash, or for disk space.
+//   - No log is removed while a partition claims it.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/background.h"
+#include "base/trash_state.h"
+#include "contracts/node_view.h"
+#include "node/partitions/partition_work.h"
+#include "storage/directory/kept_log.h"
+
+namespace ottla::node {
+
+class Trash {
+public:
+    Trash(const broker::Services& services, Logger& log);
+
+    void found(const std::vector<storage::KeptLog>& logs,
+               const std::vector<storage::ServedDirectory>& directories);
+    /// After the partitions of `image` have made their claims, and before its file work starts.
+    void follow(metadata::ImagePtr image, bool may_have_changed);
+    Task<> close() { return background_.close(); }
+
+    /// Logs a warning. The log gets a new topic id if its own is in use, the same on every broker.
+    [[nodiscard]] storage::KeptLog as_unexplained(const metadata::MetadataImage& image,
+                                                  const broker::PartitionKey& key,
+                                                  const TopicPartition& name) const;
+    /// The directory that has the log: of several, the one with the id `assigned`.
+    [[nodiscard]] std::optional<std::string> directory_of(const broker::PartitionKey& key,
+                                                          const Uuid& assigned = {}) const;
+    /// Reserves the log for a new replica. False: there is none, and none is on its way.
+    bool claim(const broker::PartitionKey& key);
+    void release(const broker::PartitionKey& key) { claimed_.erase(key); }
+
+    // The steps of a FileWork with `keep_as` or `restores`.
+    void on_planned(const FileWork& work);
+    void on_start(FileWork& work);
+    void on_end(FileWork& work);
+
+    /// NodeView::trash.
+    Task<broker::TrashListing> list(Uuid held);
+    [[nodiscard]] health::Tally unexplained() const;
+
+private:
+    using ListedLog = protocol::DescribeLogDirsResponse::OttlaTrashLog;
+    /// What its files say. They are read for the first listing.
+    struct Details {
+        std::string topic;
+        WallTime since;
+        ListedLog log;
+    };
+    struct Entry {
+        storage::KeptLog log;
+        std::optional<Details> details;
+        /// Also if that failed.
+        bool is_read = false;
+        bool is_being_removed = false;
+    };
+    /// The topic id, the partition and the log directory.
+    using Key = std::pair<broker::PartitionKey, std::string>;
+
+    void add(const storage::KeptLog& log);
+    [[nodiscard]] TrashState state_of(const Entry& entry) const;
+    Task<Status> read_details(Key key);
+    [[nodiscard]] std::optional<broker::TrashListing::value_type> describe(const Uuid& id) const;
+    /// Those of one topic, or all if `topic` is zero.
+    Task<std::vector<Key>> keys_of(Uuid topic);
+
+    Task<> run();
+    Task<Status> remove(Key key, bool needs_space);
+    Task<> remove_all(std::vector<Key> keys, bool needs_space);
+    /// How much more may be written to a directory before the trash has to give way.
+    Task<int64_t> headroom(std::string log_dir);
+    /// Removes deleted topics, oldest first, until there is headroom.
+    Task<> make_space(std::string log_dir);
+
+    const broker::Services& services_;
+    Runtime& runtime_;
+    Logger& log_;
+    metadata::ImagePtr image_;
+    /// By path.
+    std::map<std::string, Uuid> directories_;
+    std::map<Key, Entry> entries_;
+    std::multiset<broker::PartitionKey> arriving_;
+    std::set<broker::PartitionKey> claimed_;
+    /// Topics that are being undeleted, and until when.
+    std::map<Uuid, Instant> held_;
+    /// A log may have become removable.
+    bool is_check_due_ = true;
+    Instant next_retry_ = kNever;
+    Event changed_;
+    Background background_;
+};
+
+}  // namespace ottla::node
