@@ -19,7 +19,7 @@ ottla_units(ottla_simulator
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_share.cc
     UNIT transaction_model.cc
-    UNIT workload_flood.cc
+    UNIT workload_flood.cc workload_trash.cc
     UNIT workload_pacer.cc)
 foreach(part ottla_machines ottla_simulator)
     target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR})
@@ -54,7 +54,7 @@ ottla_holds(600 storage)
 ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing)
 ottla_holds(30 overload)
-ottla_holds(15 quorum-balancer quorum-queue quorum-registry quorum-tiering)
+ottla_holds(15 quorum-balancer quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)
 ottla_holds(3 transaction-points)
 # `./dev test seeds` runs new ones; this proves that it tells every kind of failure.

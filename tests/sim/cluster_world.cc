@@ -8,6 +8,7 @@
 #include <array>
 
 #include "base/uuid.h"
+#include "metadata/trash.h"
 #include "protocol/codec.h"
 #include "protocol/metadata_frame.h"
 #include "raft/quorum_state.h"
@@ -213,8 +214,13 @@ void ClusterWorld::take_metadata(const BatchView& batch) {
         all.push_back(read->record);
         const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
         if (partition != nullptr && partition->isr.size() == 1) note_lone_replica(*partition);
-        if (const auto* const removed = std::get_if<protocol::RemoveTopicRecord>(&read->record))
-            tiered.topic_deleted(removed->topic_id);
+        // The remote segments of a deleted topic are checked until it leaves the trash.
+        if (const auto* const config = std::get_if<protocol::ConfigRecord>(&read->record);
+            config != nullptr &&
+            (config->name == metadata::kTrashExpired || config->name == metadata::kTrashPurged)) {
+            tiered.topic_deleted(
+                parse_uuid(config->resource_name.substr(metadata::kTrashPrefix.size())).value());
+        }
         if (!world.verbose()) continue;
         const std::string text =
             std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },

@@ -16,6 +16,7 @@
 #include "tests/sim/workload_registry.h"
 #include "tests/sim/workload_share.h"
 #include "tests/sim/workload_streams.h"
+#include "tests/sim/workload_trash.h"
 
 namespace ottla::sim {
 
@@ -292,6 +293,21 @@ ScenarioOutcome run_quorum_registry_scenario(const ScenarioOptions& options) {
     start_registry_checker(cluster, history);
     if (!cluster.run_to_end(std::chrono::seconds(600)))
         cluster.history.fail("liveness: not every schema can be read at the end");
+    return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_trash_scenario(const ScenarioOptions& options) {
+    ClusterOptions cluster_options = options_of(options);
+    if (options.seed % 3 == 0) add_tiering_settings(cluster_options);
+    cluster_options.wrong_settings.emplace_back("auto.create.topics.enable", "false");
+    // Clocks step.
+    cluster_options.wrong_settings.emplace_back("ottla.trash.retention.ms", "9223372036854775807");
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    for (uint32_t i = 0; i < 2; ++i) start_undeleter(cluster, i);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
     return outcome_of(cluster, faults);
 }
 

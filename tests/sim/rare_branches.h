@@ -18,6 +18,9 @@ struct RareBranch {
 inline constexpr RareBranch kUncleanElection{"a leader is elected uncleanly", {}};
 inline constexpr RareBranch kRemotePart{"a replica has records only in the remote store", {}};
 inline constexpr RareBranch kDiskLostInReassignment{"a disk is lost during a reassignment", {}};
+inline constexpr RareBranch kUndelete{"a topic is undeleted", {}};
+inline constexpr RareBranch kTrashGivesWay{"the trash gives way", "is short of space: removing"};
+inline constexpr RareBranch kNoSpaceForTrash{"a full disk keeps a log out of the trash", "the disk is full, so it was deleted"};
 
 inline constexpr std::array kRareBranches = {
     RareBranch{"a follower truncates its log", "that the leader does not have"},
@@ -47,6 +50,9 @@ inline constexpr std::array kRareBranches = {
     kRemotePart,
     kUncleanElection,
     kDiskLostInReassignment,
+    kUndelete,
+    kTrashGivesWay,
+    kNoSpaceForTrash,
 };
 
 }  // namespace ottla::sim

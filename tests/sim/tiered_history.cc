@@ -6,12 +6,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/uuid.h"
 #include "remote/format/segment_objects.h"
 
 namespace ottla::sim {
 
 std::string TieredHistory::log_seen(BrokerId node, const storage::Log& log) {
-    const remote::RemotePartition name{log.name().topic, log.topic_id(), log.name().partition};
+    const remote::RemotePartition name{to_string(log.topic_id()), log.topic_id(),
+                                       log.name().partition};
     Partition& partition = partitions_[name];
     partition.log_start = std::max(partition.log_start, log.log_start());
     Replica now{log.local_log_start(), log.epochs()};
@@ -24,7 +26,9 @@ std::string TieredHistory::log_seen(BrokerId node, const storage::Log& log) {
 
 std::string TieredHistory::event_committed(const Buffer& value) {
     using State = remote::SegmentState;
-    const remote::MetadataEvent event = remote::decode_event(value).value();
+    remote::MetadataEvent event = remote::decode_event(value).value();
+    // An undelete may change the name.
+    event.segment.topic = std::exchange(event.partition.topic, to_string(event.partition.topic_id));
     auto& segments = partitions_[event.partition].segments;
     if (event.kind == remote::MetadataEvent::Kind::add_segment)
         segments.emplace(event.segment.id, event.segment);
