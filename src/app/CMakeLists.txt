@@ -46,6 +46,7 @@ ottla_module(app_commands PROTOCOL COLD
     UNIT restore/group_positions.cc restore/log_writer.cc restore/orphans_command.cc restore/read_backup.cc
         restore/restore_command.cc restore/restore_context.cc restore/restore_directories.cc restore/restore_logs.cc
         restore/restore_plan.cc restore/restore_report.cc
+    UNIT restore/recover_command.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 

@@ -52,7 +52,7 @@ constexpr std::array kVerbs = {
     Verb{"profile", profile_command, "list|set|use|remove: named connections", kProfileUsage},
     Verb{"broker", broker_command, "list|decommission|drain|uncordon|unregister", kBrokerUsage},
     Verb{"quorum", quorum_command,
-         "describe|add-voter|remove-voter|unregister: the metadata quorum", kQuorumUsage},
+         "describe|add-voter|remove-voter|unregister|recover: the metadata quorum", kQuorumUsage},
     Verb{"storage", storage_command,
          "close|orphans: recover log directories offline, or clean the remote store",
          kStorageUsage},

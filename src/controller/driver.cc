@@ -16,6 +16,7 @@
 #include "controller/event_counters.h"
 #include "controller/feature_updates.h"
 #include "controller/permits.h"
+#include "controller/recovery_records.h"
 #include "controller/refusal.h"
 #include "controller/scram_credentials.h"
 #include "controller/trash.h"
@@ -208,7 +209,28 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
         }
     }
     CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
+    const raft::Term recovery = raft().quorum().lineage.recovery();
+    if (recovery.epoch == own.epoch || !is_recovery_complete()) {
+        auto make = [image = published_, recovery] {
+            return recovery_records(*image, recovery.timestamp, recovery.epoch);
+        };
+        records = co_await run_on_worker(ports_.runtime, make);
+        CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
+    }
     co_return co_await raft_->wait_committed(raft_->proposed());
+}
+
+bool ControllerDriver::is_recovery_complete() const {
+    const raft::Term& recovery = raft().quorum().lineage.recovery();
+    return !recovery.is_recovery || has_recovery_records(*published_, recovery.timestamp);
+}
+
+void ControllerDriver::truncated(std::span<const Buffer> batches) {
+    for (const Buffer& batch : batches) {
+        const BatchView view{batch.span()};
+        if (view.is_control()) continue;
+        if (const auto records = raft::decode_batch(view)) found_.truncated(*records);
+    }
 }
 
 Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {

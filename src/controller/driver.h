@@ -141,12 +141,15 @@ public:
     [[nodiscard]] bool is_active() const {
         return raft_->is_leader() && raft_->raft().epoch() == office_;
     }
+    /// False until the image has the first records of a new history (recovery_records.h).
+    [[nodiscard]] bool is_recovery_complete() const;
     /// Gives up the office, as a leader does that cannot reach a majority; it may come back with the next epoch.
     void resign() { raft_->resign(); }
 
     // raft::RaftListener
     Status load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) override;
     Task<Status> committed(std::span<const Buffer> batches) override;
+    void truncated(std::span<const Buffer> batches) override;
     Task<> caught_up() override;
     struct Publication {
         metadata::ImagePtr image;

@@ -58,6 +58,16 @@ void FoundMetadata::keep(const protocol::MetadataRecord& record) {
     if (config->value) values.emplace(config->name, *config->value);
 }
 
+void FoundMetadata::truncated(std::span<const protocol::MetadataRecord> records) {
+    for (const protocol::MetadataRecord& record : records) {
+        if (const auto* partition = std::get_if<protocol::PartitionRecord>(&record))
+            topics_.erase(partition->topic_id);
+        const auto* change = std::get_if<protocol::PartitionChangeRecord>(&record);
+        if (change != nullptr && change->adding_replicas && !change->adding_replicas->empty())
+            topics_.erase(change->topic_id);
+    }
+}
+
 void FoundMetadata::keep_tiering(const protocol::MetadataRecord& record) {
     constexpr TopicFlagKey kTiering = topic_setting::kRemoteStorageEnable;
     if (const auto* topic = std::get_if<protocol::TopicRecord>(&record)) {

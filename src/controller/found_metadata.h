@@ -30,6 +30,8 @@ public:
     /// After the last batch. `bootstrap` counts if the log says no levels: it is what the first
     /// leader will write.
     Status accept(std::span<const protocol::MetadataRecord> bootstrap);
+    /// The leader lacks these records, so it cannot explain the logs that they assigned.
+    void truncated(std::span<const protocol::MetadataRecord> records);
 
     /// As this broker registered them last; empty if it never did.
     [[nodiscard]] std::vector<Uuid> log_dirs_of(BrokerId broker) const;

@@ -118,6 +118,7 @@ ConfigValues TrashEntry::topic_config() const {
 }
 
 WallTime TrashEntry::expires_at(const Settings& settings) const {
+    if (values_.contains(kTrashHeld)) return WallTime{INT64_MAX};
     const int64_t since = deleted().value_or(DeletedTopic()).deleted_at.value();
     return WallTime{since +
                     std::min(trash_retention_ms(settings, topic_config()), INT64_MAX - since)};

@@ -28,6 +28,8 @@ inline constexpr std::string_view kTrashPrefix = "#trash/";
 inline constexpr std::string_view kTrashExpired = "expired";
 /// The time of `topic purge`: its unexplained logs may go too.
 inline constexpr std::string_view kTrashPurged = "purged";
+/// A quorum recovery may have lost the undelete of this tiered topic, so it does not expire.
+inline constexpr std::string_view kTrashHeld = "held";
 /// The first leader epoch after an undelete.
 inline constexpr std::string_view kTrashRestored = "restored";
 

@@ -32,6 +32,7 @@ Node::Node(broker::NodeFacts& facts,
                    membership_.lost(id);
                }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),
+      recovery_(lifecycle_, facts, quorum_),
       membership_(
           lifecycle_.ports(),
           membership_options(facts.id, facts.settings, controller_connection_options(facts)),
@@ -48,6 +49,8 @@ Node::Node(broker::NodeFacts& facts,
 Task<Status> Node::open(storage::StorageSettings storage) {
     CO_TRY_STATUS(co_await storage_.open(storage, quorum_.setup()));
     CO_TRY_STATUS(co_await open_quorum());
+    CO_TRY_STATUS(co_await recovery_.open(storage_.directories().identity().metadata_log));
+    facts_.has_replaced_metadata = recovery_.has_diverged();
     CO_TRY_STATUS(check_found_settings());
     const controller::FoundMetadata& found = quorum_.driver().found();
     if (!quorum_.setup().others.empty()) {
@@ -107,14 +110,14 @@ Task<Status> Node::join_quorum() {
     CO_TRY_STATUS(co_await quorum_.join());
     if (!quorum_.setup().others.empty()) CO_TRY_STATUS(check_served_levels(*quorum_.image()));
     if (facts_.is_controller) CO_TRY_STATUS(co_await registration_.register_controller());
-    co_return Status();
+    co_return co_await recovery_.run();
 }
 
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     Runtime& runtime = lifecycle_.runtime();
     CO_TRY_STATUS(partitions_.inventory().refuse_tiered_logs(*quorum_.image()));
-    CO_TRY_STATUS(co_await metadata_.wait_for_lost_logs());
-    partitions_.inventory().set_evidence(quorum_.deletion_evidence());
+    CO_TRY_STATUS(co_await metadata_.wait_for_lost_logs(recovery_.may_rebuild()));
+    partitions_.inventory().set_evidence(recovery_.deletion_evidence());
     if (facts_.is_broker) {
         std::vector<storage::FoundLog> absent = storage_.directories().absent_logs();
         std::erase_if(absent, [this](const storage::FoundLog& log) {
@@ -126,6 +129,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     CO_TRY_STATUS(co_await metadata_.load_image());
     runtime.spawn(metadata_.run([this] { requests_.assign_misplaced(); }));
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(lifecycle_.retries()));
+    co_await recovery_.finish();
     runtime.spawn(watch_.log_outages());
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));

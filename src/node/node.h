@@ -26,6 +26,7 @@
 
 #include "node/membership/quorum_watch.h"
 #include "node/metadata/controller_requests.h"
+#include "node/quorum/recovery_review.h"
 
 namespace ottla::node {
 
@@ -62,13 +63,14 @@ private:
     [[nodiscard]] Status check_found_settings() const;
     Task<> close_partitions();
 
-    const broker::NodeFacts& facts_;
+    broker::NodeFacts& facts_;
     broker::Shard& control_;
     server::Frontend& frontend_;  ///< of the control shard
     Lifecycle lifecycle_;
     PartitionManager partitions_;
     NodeStorage storage_;
     QuorumMember quorum_;
+    RecoveryReview recovery_;
     Membership membership_;
     NodeRegistration registration_;
     MetadataApplier metadata_;

@@ -108,15 +108,18 @@ RaftDriver::RaftDriver(Ports ports,
       news_(ports.runtime),
       files_(ports.runtime, kFileReaders),
       snapshots_(ports.runtime, 1),
+      history_lock_(ports.runtime, 1),
       gate_(ports.runtime) {}
 
 Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
                                                            RaftOptions options,
                                                            RaftListener& listener,
                                                            LogInspector* inspector) {
+    CO_TRY(HistoryFile history, co_await prepare_folder(ports.files, options));
     CO_TRY(auto log, co_await MetadataLog::open(ports, options.directory, options.limits, inspector,
                                                 options.last_writer, options.known_end));
     const bool knows_nobody = log->quorum().voters() == nullptr &&
+                              history.recovery_voters.voters.empty() &&
                               options.static_voters.voters.empty() &&
                               options.bootstrap_servers.empty();
     if (knows_nobody) {
@@ -126,7 +129,9 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
                         "not set: check that the directory was formatted",
                         options.directory));
     }
-    CO_TRY(Raft raft, Raft::create(start_of(*log, options, ports.runtime)));
+    RaftStart start = start_of(*log, options, ports.runtime);
+    start.history = history;
+    CO_TRY(Raft raft, Raft::create(std::move(start)));
     if (options.link == nullptr) CO_TRY_STATUS(check_alone(raft, options.directory));
     const Snapshot snapshot = log->take_snapshot();
     CO_TRY_STATUS(listener.load_snapshot(log->snapshot_id(), snapshot));
@@ -145,6 +150,7 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
         new RaftDriver(ports, std::move(log), std::move(raft), std::move(options), listener));
     driver->founding_ = founding;
     driver->stored_founded_at_ = stored;
+    driver->stored_history_ = std::move(history);
     co_return driver;
 }
 
@@ -175,6 +181,7 @@ Task<Status> RaftDriver::store_snapshot(SnapshotId id, Buffer content) {
     if (!inside || failure_)
         co_return fail(ErrorCode::not_controller, "the metadata quorum has stopped");
     CHECK(id.end <= applied_, "a snapshot holds what is committed");
+    co_await store_history();  // The snapshot hides the terms before it.
     CO_TRY_STATUS(co_await snapshots_.take(1));
     // While it was made, one of the leader's may have taken the place of the log.
     Status stored;
@@ -284,6 +291,12 @@ Task<Status> RaftDriver::append(std::vector<Buffer> batches) {
 
 Task<Status> RaftDriver::truncate(Offset end) {
     recent_.cut(end);
+    for (Offset from = end; from < log_->end();) {
+        CO_TRY(const std::vector<Buffer> batches, co_await read(from, kReadPiece));
+        if (batches.empty()) break;
+        listener_.truncated(batches);
+        from = BatchView{batches.back().span()}.offset_end();
+    }
     CO_TRY_STATUS(co_await files_.take(kFileReaders));
     const Status cut = co_await log_->truncate_to(end);
     files_.give_back(kFileReaders);
@@ -317,6 +330,7 @@ Task<Result<std::vector<Buffer>>> RaftDriver::read(Offset from, size_t max_bytes
 
 void RaftDriver::begin_applying(Offset end) {
     to_apply_ = end;
+    store_history_later();
     news_.notify_all();
     if (std::exchange(is_applying_, true)) {
         // A listener that falls behind reads from the disk, so that batches do not pile up here.

@@ -49,6 +49,8 @@ public:
     virtual Status load_snapshot(const SnapshotId& id, const Snapshot& snapshot) = 0;
     /// Control batches included. An error is final, as a failed sync is.
     virtual Task<Status> committed(std::span<const Buffer> batches) = 0;
+    /// Batches that are about to be truncated.
+    virtual void truncated(std::span<const Buffer> /*batches*/) {}
     /// Everything that is committed has been given: a good moment to publish.
     virtual Task<> caught_up() = 0;
     /// The leader of the quorum is another one now, or there is none. Behind the quorum-state that says so.
@@ -161,7 +163,7 @@ private:
                Raft raft,
                RaftOptions options,
                RaftListener& listener);
-    [[nodiscard]] bool stopped() const { return closing_ || failure_.has_value(); }
+    [[nodiscard]] bool stopped() const { return closing_ || is_leaving_ || failure_.has_value(); }
 
     // driver.cc: the loop.
     Task<> run();
@@ -174,6 +176,17 @@ private:
     Task<Status> apply(Offset end);
     Task<Status> clean();
     Task<Result<std::vector<Buffer>>> read(Offset from, size_t max_bytes);
+
+    // driver_history.cc: the history file, and leaving a history.
+    static Task<Result<HistoryFile>> prepare_folder(FileSystem& files, RaftOptions& options);
+    /// Soon, in the background.
+    void store_history_later();
+    Task<> keep_storing_history(Gate::Pass inside);
+    Task<> store_history();
+    /// Fails this driver. The next `open` finds an empty log, and keeps the present one.
+    Task<> leave_history(Term recovery, Error why);
+    /// Raft::check_history, with a log line.
+    [[nodiscard]] ErrorCode check_history(const Request& request);
 
     // driver_links.cc: the others.
     Task<> send(Outgoing asked);
@@ -230,6 +243,11 @@ private:
     Budget files_;
     /// One snapshot at a time is made or taken in.
     Budget snapshots_;
+    HistoryFile stored_history_;
+    Budget history_lock_;
+    bool is_storing_history_ = false;
+    bool is_history_due_ = false;
+    bool is_leaving_ = false;
     Gate gate_;
     bool asked_stranger_ = false;
     bool heard_stranger_ = false;

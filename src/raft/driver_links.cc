@@ -22,7 +22,7 @@ constexpr std::string_view kFoundedAgain =
     "never wrote. If other controllers hold the original cluster, this node has created a second "
     "cluster with the same cluster.id: stop it, empty its directories, and list those controllers "
     "in controller.quorum.bootstrap.servers. If it is the only controller and was restored from a "
-    "backup, keep it, and start the brokers from older backups or with empty directories";
+    "backup, stop it and run `ottla quorum recover` with a broker's newer copy";
 
 bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;
@@ -54,7 +54,9 @@ Task<> RaftDriver::send(Outgoing asked) {
     }
     const Status heard = raft_.answered(ports_.runtime.now(), asked, reply);
     const auto* const fetched = reply ? std::get_if<FetchAnswer>(&*reply) : nullptr;
-    if (fetched != nullptr) note_fetch_response(std::get<FetchRequest>(asked.request), *fetched);
+    if (!heard && heard.error().code == ErrorCode::rebootstrap_required)
+        co_return co_await leave_history(fetched->lineage->recovery(), heard.error());
+    if (fetched != nullptr && heard) note_fetch_response(std::get<FetchRequest>(asked.request), *fetched);
     if (!heard) fail_with(heard.error());
     wake_.notify_all();
     progress_.notify_all();
@@ -123,8 +125,12 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
     if (is_from_other_cluster(*request)) {
         co_return encode_refusal(key, version, ErrorCode::inconsistent_cluster_id);
     }
+    if (const ErrorCode code = check_history(*request); code != ErrorCode::none)
+        co_return encode_refusal(key, version, code);
+    const bool is_superseded = raft_.is_superseded_by(*request);
     auto serving = serve(*std::move(request));
-    const Result<Reply> reply = co_await std::move(serving);
+    Result<Reply> reply = co_await std::move(serving);
+    if (reply && is_superseded) std::visit([](Answer& one) { one.leader = {}; }, *reply);
     if (reply) co_return encode_reply(key, version, *reply);
     if (stopped()) co_return encode_refusal(key, version, ErrorCode::broker_not_available);
     co_return std::unexpected(reply.error());
@@ -381,6 +387,7 @@ Task<Status> RaftDriver::catch_up(Instant deadline) {
         CO_TRY_STATUS(co_await with_deadline(ports_.runtime, progress_.wait(), deadline));
     }
     if (inside && !stopped()) co_return Status();
+    while (is_leaving_ && !failure_) (void)co_await progress_.wait();
     co_return fail(ErrorCode::not_controller, "the metadata quorum has stopped");
 }
 

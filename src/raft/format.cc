@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/uuid.h"
+#include "raft/metadata_folder.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -88,7 +89,7 @@ Task<Result<bool>> holds_metadata(FileSystem& files, std::string folder) {
     for (const DirectoryEntry& entry : *entries) {
         const bool known = parse_snapshot_file(entry.name) || entry.name == kStateFileName ||
                            storage::parse_offset_file(entry.name, storage::kLogSuffix);
-        if (known) co_return true;
+        if (known || is_staged_replacement(entry)) co_return true;
     }
     co_return false;
 }
@@ -190,7 +191,8 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
         if (!data) continue;
         co_return format_error(
             fmt::format("{} contains no metadata log, but {} contains topics: restore the metadata "
-                        "log, or those topics would be lost",
+                        "log, or those topics would be lost. `ottla quorum recover` takes it from "
+                        "another node",
                         metadata_log, directory->path()));
     }
     CO_TRY(const bool awaits, co_await awaits_others(ports.files, home, beginning));

@@ -11,6 +11,7 @@
 
 #include "ottla/buffer.h"
 #include "ottla/types.h"
+#include "raft/lineage.h"
 #include "raft/snapshot.h"
 #include "raft/voters.h"
 
@@ -21,13 +22,6 @@ inline constexpr LeaderEpoch kNoNextEpoch{INT32_MAX};
 
 /// Of the `founded_at` fields, which tell apart two clusters with one cluster id (founding.h).
 inline constexpr WallTime kFoundingUnknown{0};
-
-/// Where a log ends, and the epoch of its last record. The greater one has more of what may be committed.
-struct LogEnd {
-    LeaderEpoch epoch{0};
-    Offset end{0};
-    auto operator<=>(const LogEnd&) const = default;
-};
 
 /// Who leads, as far as the speaker knows. Without endpoints the voter set has to know them.
 struct KnownLeader {
@@ -46,12 +40,16 @@ struct VoteRequest {
     /// Who is asked. Without an id: whoever gets it.
     VoterKey voter;
     WallTime founded_at = kFoundingUnknown;
+    HistoryId history = kUnknownHistory;
+    /// The candidate was prepared by `ottla quorum recover`, and needs every vote.
+    bool is_recovering = false;
 };
 
 struct BeginEpochRequest {
     KnownLeader leader;
     VoterKey voter;
     WallTime founded_at = kFoundingUnknown;
+    HistoryId history = kUnknownHistory;
 };
 
 struct EndEpochRequest {
@@ -59,6 +57,7 @@ struct EndEpochRequest {
     /// Who should stand first, second...
     std::vector<VoterKey> successors;
     WallTime founded_at = kFoundingUnknown;
+    HistoryId history = kUnknownHistory;
 };
 
 /// The fetch offset is the acknowledgement: everything before it is durable at `replica`.
@@ -71,6 +70,8 @@ struct FetchRequest {
     Duration max_wait{0};
     int32_t max_bytes = 1024 * 1024;
     WallTime founded_at = kFoundingUnknown;
+    HistoryId history = kUnknownHistory;
+    bool wants_lineage = false;
 };
 
 struct SnapshotRequest {
@@ -109,6 +110,8 @@ struct Answer {
 
 struct VoteAnswer : Answer {
     bool granted = false;
+    /// Only ottla.votes.without.log allows this vote.
+    bool lacks_log = false;
 };
 
 struct FetchAnswer : Answer {
@@ -120,6 +123,8 @@ struct FetchAnswer : Answer {
     std::optional<SnapshotId> snapshot;
     std::vector<Buffer> batches;
     WallTime founded_at = kFoundingUnknown;
+    /// From a leader, on request.
+    std::optional<Lineage> lineage;
 };
 
 struct SnapshotAnswer : Answer {

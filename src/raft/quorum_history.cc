@@ -15,12 +15,14 @@ void QuorumHistory::read_snapshot(const SnapshotId& id, const Snapshot& snapshot
 Status QuorumHistory::read(const BatchView& batch) {
     QuorumRecords records;
     TRY_STATUS(records.read(batch));
+    lineage.read(batch);
     if (records.kraft_version) versions_[batch.base_offset()] = *records.kraft_version;
     if (records.voters) voters_[batch.base_offset()] = *std::move(records.voters);
     return {};
 }
 
 void QuorumHistory::truncate_end(Offset end) {
+    lineage.truncate_end(end);
     versions_.erase(versions_.lower_bound(end), versions_.end());
     voters_.erase(voters_.lower_bound(end), voters_.end());
 }

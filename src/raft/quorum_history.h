@@ -11,6 +11,7 @@
 
 #include "ottla/result.h"
 #include "ottla/types.h"
+#include "raft/lineage.h"
 #include "raft/snapshot.h"
 
 namespace ottla::raft {
@@ -38,6 +39,9 @@ public:
     [[nodiscard]] bool has_voters_of_log() const;
     /// Records before `end` name voters, and never another one than `id`.
     [[nodiscard]] bool has_only_named(BrokerId id, Offset end) const;
+
+    /// Follows `read` and `truncate_end`.
+    Lineage lineage;
 
 private:
     static constexpr Offset kNever{INT64_MAX};

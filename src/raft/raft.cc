@@ -36,6 +36,7 @@ Raft::Raft(RaftStart start)
     if (state_.epoch < last_epoch()) {
         state_ = {last_epoch(), kNoBroker, VoterKey{}, state_.is_catching_up};
     }
+    load_history(start.history);
     const bool others = state_.leader != kNoBroker && state_.leader != self_.id;
     if (others && endpoint_of(state_.leader)) role_ = Role::follower;
 }
@@ -98,6 +99,7 @@ RaftOutput Raft::take_output() { return std::exchange(output_, {}); }
 // Who this node is.
 
 const VoterSet& Raft::voters() const {
+    if (is_recovering()) return recovery_voters_;
     const VoterSet* const named = quorum_.kraft_version() > 0 ? quorum_.voters() : nullptr;
     return named == nullptr ? static_voters_ : *named;
 }
@@ -105,12 +107,13 @@ const VoterSet& Raft::voters() const {
 bool Raft::is_sole_voter() const { return is_voter() && voters().is_only(self_.id); }
 
 bool Raft::was_always_alone(Offset end) const {
-    return is_voter() && snapshot_.end == Offset{0} && quorum_.has_only_named(self_.id, end);
+    return is_voter() && snapshot_.end == Offset{0} && quorum_.has_only_named(self_.id, end) &&
+           !is_recovering() && !quorum_.lineage.latest_recovery().is_recovery;
 }
 
 bool Raft::may_stand() const {
     if (!may_found_ && log_end_ == Offset{0}) return false;
-    if (is_voter() || !may_vote_) return is_voter();
+    if (is_voter() || !may_vote_ || is_recovering()) return is_voter();
     const Offset named = quorum_.voters_offset();
     const VoterSet* const before = quorum_.voters_before(named);
     return before != nullptr && before->has(self_) &&
@@ -181,7 +184,7 @@ void Raft::tell_leadership() {
 
 void Raft::send(BrokerId to, Request request) {
     const auto where = endpoint_of(to);
-    if (where) output_.send.push_back({to, *where, contacts_.ask(to), std::move(request)});
+    if (where) output_.send.push_back({to, *where, contacts_.ask(to), stamped(std::move(request))});
 }
 
 // The log.
@@ -233,6 +236,8 @@ void Raft::commit_to(Offset end) {
     CHECK(end <= durable_end_, "what is committed here is durable here");
     high_watermark_ = end;
     output_.high_watermark = end;
+    quorum_.lineage.commit(end);
+    if (is_recovering() && history_file().committed.epoch == state_.epoch) recovery_voters_ = {};
 }
 
 void Raft::snapshot_taken(const SnapshotId& id) {

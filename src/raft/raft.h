@@ -33,7 +33,8 @@
 // and never beyond what is durable here. Batches follow each other without a gap. What is committed is never truncated.
 // Voters are those of the newest record in the log, committed or not; they go back with it.
 // Errors: not_controller when a proposal was built for another epoch or position; inconsistent_cluster_id when a leader
-// contradicts what is committed: nothing changed, and two clusters share one id.
+// contradicts what is committed: nothing changed; rebootstrap_required when a recovery has dropped records of this
+// log, which has to be replaced (raft_history.cc).
 // pure
 #pragma once
 
@@ -51,6 +52,7 @@
 #include "raft/ballot.h"
 #include "raft/contacts.h"
 #include "raft/followers.h"
+#include "raft/history_file.h"
 #include "raft/jitter.h"
 #include "raft/messages.h"
 #include "raft/quorum_history.h"
@@ -129,6 +131,7 @@ struct RaftStart {
     storage::LeaderEpochs epochs;
     /// Everything on the disk was synced when the log was opened.
     Offset log_end{0};
+    HistoryFile history;
 };
 
 enum class Role : uint8_t { unattached, prospective, candidate, leader, resigned, follower };
@@ -187,6 +190,13 @@ public:
     /// record or an epoch that it lacks. Who has belongs to the cluster that this node founded before it lost its disk,
     /// and must get no answer: it would truncate what is committed there (docs/adr/0099).
     [[nodiscard]] bool is_of_another_founding(const Request& request) const;
+    /// Not none if the request comes from another history, and must not be served.
+    [[nodiscard]] ErrorCode check_history(const Request& request) const;
+    /// The sender is of a later history, so the epoch and the leader known here are not its own.
+    [[nodiscard]] bool is_superseded_by(const Request& request) const;
+    [[nodiscard]] HistoryFile history_file() const;
+    /// `ottla quorum recover` has prepared this node, which has not joined the new quorum yet.
+    [[nodiscard]] bool is_recovering() const { return !recovery_voters_.voters.empty(); }
     /// Others may read the log up to here.
     [[nodiscard]] Offset readable_end() const {
         return was_always_alone(durable_end_) ? durable_end_ : log_end_;
@@ -264,6 +274,7 @@ private:
     void become_prospective();
     void become_candidate();
     void lose_round();
+    void open_ballot();
     void ask_for_votes();
     void compare_logs(const VoteRequest& request);
     /// Nobody should count on its vote.
@@ -307,6 +318,17 @@ private:
     void take_piece(const SnapshotRequest& asked, const SnapshotAnswer& answer);
     void install(const SnapshotId& id, Buffer bytes);
 
+    // raft_history.cc
+    void load_history(const HistoryFile& history);
+    /// Also what earlier processes knew to be committed.
+    [[nodiscard]] Offset committed_end() const;
+    [[nodiscard]] HistoryId history_id(const Term& recovery) const;
+    [[nodiscard]] Request stamped(Request request) const;
+    /// False: the response must be ignored.
+    Result<bool> check_lineage(const FetchRequest& request, const FetchAnswer& response);
+    Result<bool> check_recovery(const FetchAnswer& response, const Agreement& agreement);
+    void note_older_leader(const KnownLeader& leader);
+
     // raft_voters.cc
     [[nodiscard]] Status may_change_voters() const;
     [[nodiscard]] bool has_caught_up(const Follower& follower) const;
@@ -341,6 +363,8 @@ private:
     Offset log_end_;
     Offset durable_end_;
     Offset high_watermark_ = kNoOffset;
+    Offset stored_committed_end_{0};
+    VoterSet recovery_voters_;
 
     // What this process knows.
     Instant now_;
@@ -353,6 +377,7 @@ private:
     Contacts contacts_;
     /// Candidate or prospective.
     Ballot ballot_;
+    bool election_is_recovery_ = false;
     /// Leader.
     Followers followers_;
     Offset epoch_start_ = kNoOffset;
@@ -382,6 +407,10 @@ private:
     std::optional<Offset> caught_up_at_;
     /// As the leader said; what of it is not durable here yet is not applied yet.
     Offset leaders_high_watermark_ = kNoOffset;
+    /// Nothing until this leader has sent it, which Kafka and Ottla 0.3 never do.
+    std::optional<Lineage> leaders_lineage_;
+    /// When to log that the leader is in an older epoch than this node.
+    Instant older_leader_note_ = kNever;
     /// The own disk was busy: the leader's silence counts from when it is done.
     bool was_writing_ = false;
     /// This leader has heard of it; when it speaks of itself again.

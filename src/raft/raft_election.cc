@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/recovery_epochs.h"
 #include "ottla/check.h"
 #include "raft/raft.h"
 
@@ -16,11 +17,20 @@ namespace {
 constexpr Duration kTurn = std::chrono::milliseconds(50);
 constexpr int kMostDoublings = 6;
 
+/// Founders have at most the first records of some leaders, one for each epoch.
+bool is_founders_log(const LogEnd& log) {
+    return log.end.value() <= log.epoch.value() && log.epoch.value() < kRecoveryEpochGap;
+}
+
 }  // namespace
 
 void Raft::begin() {
     has_begun_ = true;
-    if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
+    if (is_recovering()) {
+        note(
+            "`ottla quorum recover` has prepared this node: unless the given voters have a leader, "
+            "all of them must be prepared and running to elect one");
+    } else if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
             "the metadata log is empty and ottla.allow.new.cluster=false: waiting for a controller "
             "that has the cluster's metadata");
@@ -62,7 +72,7 @@ Duration Raft::turn() const {
 void Raft::time_is_up() {
     switch (role_) {
         case Role::unattached:
-            if (has_lost_log()) {
+            if (has_lost_log() && !is_recovering()) {
                 deadline_ = now_ + election_timeout();
             } else if (may_stand()) {
                 become_prospective();
@@ -92,9 +102,15 @@ void Raft::become_unattached(LeaderEpoch epoch) {
     if (!was_waiting) deadline_ = now_ + election_timeout();
 }
 
+void Raft::open_ballot() {
+    const bool needs_all = is_recovering() || (founding_needs_all_ && log_end_ == Offset{0});
+    ballot_ = Ballot(voters(), self_.id, needs_all);
+}
+
 void Raft::become_prospective() {
+    election_is_recovery_ = is_recovering() || (votes_without_log_ && state_.is_catching_up);
     become(Role::prospective, state_);
-    ballot_ = Ballot(voters(), self_.id, founding_needs_all_ && log_end_ == Offset{0});
+    open_ballot();
     // Others give it up a moment later: a round that they refuse must not wait for its answer.
     ballot_.unreachable(silent_leader_);
     deadline_ = now_ + election_timeout();
@@ -102,8 +118,10 @@ void Raft::become_prospective() {
 
 void Raft::become_candidate() {
     leader_endpoints_.clear();
-    become(Role::candidate, {LeaderEpoch{state_.epoch.value() + 1}, kNoBroker, self_});
-    ballot_ = Ballot(voters(), self_.id, founding_needs_all_ && log_end_ == Offset{0});
+    const int32_t last = state_.epoch.value();
+    const LeaderEpoch epoch{(election_is_recovery_ ? epoch_after_recovery(last) : last) + 1};
+    become(Role::candidate, {epoch, kNoBroker, self_});
+    open_ballot();
     ballot_.unreachable(silent_leader_);  // Nor does a split vote wait for it.
     deadline_ = now_ + election_timeout();
 }
@@ -139,16 +157,22 @@ void Raft::voted(const VoteRequest& asked, BrokerId voter, const VoteAnswer* ans
     } else if (answer->error == ErrorCode::unsupported_version && asked.pre_vote) {
         ballot_.record(voter, true);  // It knows no pre-vote, and would not object.
     } else {
-        ballot_.record(voter, answer->error == ErrorCode::none && answer->granted);
+        // A voter without its log may elect a candidate that lacks committed records.
+        if (answer->lacks_log && asked.pre_vote) election_is_recovery_ = true;
+        const bool counts = !answer->lacks_log || election_is_recovery_;
+        ballot_.record(voter, answer->error == ErrorCode::none && answer->granted && counts);
     }
     // Votes were split, or others know more: another round soon, not after the whole timeout.
     if (!was_over && ballot_.is_over())
         deadline_ = std::min(deadline_, now_ + kTurn / 2 + pause(kTurn));
 }
 
-/// Founders have at most the first records of some leaders, one for each epoch.
 void Raft::compare_logs(const VoteRequest& request) {
-    const bool is_founder = request.log.end.value() <= request.log.epoch.value();
+    if (request.is_recovering) {
+        may_found_ = false;
+        return;
+    }
+    const bool is_founder = is_founders_log(request.log);
     const bool is_empty =
         quorum_.kraft_version() == 0 && !votes_without_log_ && log_end_ == Offset{0};
     if (is_founder || !(is_empty || has_partial_log()) || std::exchange(others_have_log_, true))
@@ -169,7 +193,8 @@ bool Raft::has_lost_log() const {
 }
 
 bool Raft::grants(const VoteRequest& request) const {
-    if (has_lost_log() || (!may_found_ && request.log.end == Offset{0})) return false;
+    if (has_lost_log() && !request.is_recovering) return false;
+    if (!may_found_ && request.log.end == Offset{0}) return false;
     const bool knows_enough =
         request.log >= LogEnd{last_epoch(), log_end_} || faults_.planted("vote-for-shorter-log");
     if (request.pre_vote) {
@@ -196,6 +221,8 @@ VoteAnswer Raft::vote(Instant now, const VoteRequest& request) {
         if (request.epoch > state_.epoch) become_unattached(request.epoch);
         compare_logs(request);
         answer.granted = is_for_me(request.voter) && grants(request);
+        answer.lacks_log = answer.granted && votes_without_log_ && !is_founders_log(request.log) &&
+                           (log_end_ == Offset{0} || state_.is_catching_up);
         if (!is_for_me(request.voter)) answer.error = ErrorCode::invalid_voter_key;
     }
     if (answer.granted && !request.pre_vote && state_.voted.id == kNoBroker) {
@@ -215,7 +242,7 @@ void Raft::look_for_leader() {
         const auto where = endpoint_of(voter.key.id);
         if (voter.key.id != self_.id && where) servers.emplace_back(voter.key.id, *where);
     }
-    for (size_t i = 0; i < bootstrap_servers_.size(); ++i) {
+    for (size_t i = 0; i < bootstrap_servers_.size() && !is_recovering(); ++i) {
         const BrokerId nobody{kNoBroker.value() - 1 - static_cast<int32_t>(i)};
         servers.emplace_back(nobody, bootstrap_servers_[i]);
     }
@@ -227,7 +254,7 @@ void Raft::look_for_leader() {
         const auto& [id, where] = servers[i];
         const bool is_due = silent_leader_ != kNoBroker || i == next_server_ % servers.size();
         if (!is_due || !contacts_.is_free(id, now_)) continue;
-        output_.send.push_back({id, where, contacts_.ask(id), request});
+        output_.send.push_back({id, where, contacts_.ask(id), stamped(request)});
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/recovery_epochs.h"
 #include "ottla/check.h"
 #include "raft/raft.h"
 
@@ -60,6 +61,7 @@ void Raft::follow(const KnownLeader& leader) {
     was_introduced_ = false;
     next_introduction_ = now_;
     leaders_high_watermark_ = kNoOffset;
+    leaders_lineage_.reset();
     caught_up_at_.reset();
     wanted_.reset();
 }
@@ -144,6 +146,7 @@ void Raft::heard_leader() {
     hears_leader_ = true;
     const bool was_reset = std::exchange(resets_, 0) > 0;
     troubles_ = 0;
+    older_leader_note_ = kNever;
     if (leader_heard_ && !was_reset) rhythm_.learn(now_ - *leader_heard_, timeouts_.fetch);
     leader_heard_ = now_;
     deadline_ = now_ + leader_timeout() + turn();
@@ -222,6 +225,8 @@ void Raft::fetch_from_leader() {
     request.log = {last_epoch(), log_end_};
     request.high_watermark = high_watermark_;
     request.max_wait = resets_ > 0 ? Duration{} : fetch_wait();
+    // After a pause, another process may be at the leader's address.
+    if (now_ - fetch_sent_ > 2 * kLongestWait) leaders_lineage_.reset();
     fetch_sent_ = now_;
     send(state_.leader, request);
 }
@@ -229,6 +234,14 @@ void Raft::fetch_from_leader() {
 Status Raft::answered(Instant now, const Outgoing& asked, const Result<Reply>& reply) {
     pass(now);
     const Answer* const answer = reply ? &about(*reply) : nullptr;
+    const auto* const response = reply ? std::get_if<FetchAnswer>(&*reply) : nullptr;
+    if (response != nullptr && response->lineage) {
+        TRY(const bool is_usable, check_lineage(std::get<FetchRequest>(asked.request), *response));
+        if (!is_usable) {
+            contacts_.answered(asked.to, asked.serial, false, now_);
+            return {};
+        }
+    }
     const LeaderEpoch epoch = state_.epoch;
     // Who cannot help now is asked again after a pause.
     const bool helps = answer != nullptr && answer->error == ErrorCode::none &&
@@ -266,6 +279,7 @@ Status Raft::answered(Instant now, const Outgoing& asked, const Result<Reply>& r
             answer != nullptr && (answer->error == ErrorCode::not_leader_or_follower ||
                                   answer->error == ErrorCode::broker_not_available);
         if (resigned) lost_leader();
+        if (!wanted_) leaders_lineage_.reset();
         if (answer == nullptr) fetch_failed(reply.error().code);
     }
     if (role_ == Role::unattached && is_current) ++next_server_;
@@ -281,6 +295,7 @@ Status Raft::fetched(const FetchRequest& asked, const FetchAnswer& answer) {
     // An answer that was overtaken speaks of a log that is no more.
     if (role_ != Role::follower || asked.epoch != state_.epoch || asked.log.end != log_end_)
         return {};
+    if (answer.lineage) leaders_lineage_ = answer.lineage;
     if (answer.snapshot) {
         const bool is_ahead = answer.snapshot->end > std::max(high_watermark_, snapshot_.end);
         if (is_ahead) wanted_ = *answer.snapshot;
@@ -307,8 +322,9 @@ Status Raft::replicate(const std::vector<Buffer>& batches, Offset high_watermark
     leaders_high_watermark_ = std::max(leaders_high_watermark_, high_watermark);
     commit_to(std::min(leaders_high_watermark_, durable_end_));
     // Founders need each other's votes: they have at most the first record of each leader.
-    const bool is_founding =
-        log_end_.value() <= last_epoch().value() && high_watermark.value() <= state_.epoch.value();
+    const bool is_founding = log_end_.value() <= last_epoch().value() &&
+                             high_watermark.value() <= state_.epoch.value() &&
+                             state_.epoch.value() < kRecoveryEpochGap;
     if (was_empty && !is_founding) begin_catching_up();
     const bool is_complete = last_epoch() == state_.epoch && log_end_ >= high_watermark;
     if (is_complete && !caught_up_at_) caught_up_at_ = log_end_;
@@ -336,15 +352,15 @@ Offset Raft::where_logs_part(const LogEnd& diverging) const {
 }
 
 Status Raft::truncate(Offset end) {
-    const Offset committed =
-        std::max({snapshot_.end, high_watermark_, Offset{is_founded_ ? 1 : 0}});
+    const Offset committed = std::max(committed_end(), Offset{is_founded_ ? 1 : 0});
     if (end < committed) {
         return fail(
             ErrorCode::inconsistent_cluster_id,
             fmt::format("the metadata log of node {}, the leader in epoch {}, diverges at offset "
-                        "{}, below the committed offset {}: two clusters share one cluster.id. "
-                        "This node's metadata log is intact. Keep its disk, unless this node is "
-                        "one of those that started with an empty disk",
+                        "{}, below the committed offset {}: controllers have started from older "
+                        "copies of their disks, or two clusters share one cluster.id. This node's "
+                        "metadata log is intact. Keep its disk: `ottla quorum recover` compares "
+                        "the copies, and continues with the one that you choose",
                         state_.leader.value(), state_.epoch.value(), end.value(),
                         committed.value()));
     }
@@ -391,7 +407,9 @@ void Raft::install(const SnapshotId& id, Buffer bytes) {
     if (!content || id.end <= std::max(high_watermark_, snapshot_.end)) return;
     CHECK(output_.append.empty(), "a snapshot cannot be installed while an append is pending");
     output_.truncate_to.reset();
-    quorum_ = {};
+    const Lineage own = std::exchange(quorum_, {}).lineage;
+    quorum_.lineage.inherit(own, id);
+    if (leaders_lineage_) quorum_.lineage.inherit(*leaders_lineage_, id);
     quorum_.read_snapshot(id, *content);
     if (log_end_ == Offset{0}) begin_catching_up();
     durable_end_ = std::max(snapshot_.end, std::max(high_watermark_, Offset{0}));

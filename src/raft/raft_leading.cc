@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/recovery_epochs.h"
 #include "ottla/check.h"
 #include "protocol/codec.h"
 #include "protocol/raft_records.h"
@@ -34,7 +35,15 @@ void Raft::lead(WallTime wall) {
     const bool was_elected = role_ == Role::candidate && ballot_.is_won();
     std::vector<VoterKey> granting{self_};
     if (was_elected) granting = ballot_.granting();
-    const LeaderEpoch epoch{state_.epoch.value() + (was_elected ? 0 : 1)};
+    LeaderEpoch epoch{state_.epoch.value() + (was_elected ? 0 : 1)};
+    if (was_elected ? election_is_recovery_ : is_recovering()) {
+        if (!was_elected) epoch = LeaderEpoch{epoch_after_recovery(epoch.value())};
+        granting.clear();
+        wall = std::max(wall, WallTime{quorum_.lineage.latest_recovery().timestamp + 1000});
+        note(fmt::format("recovering the metadata quorum: a new history starts at offset {}, and "
+                         "later changes of the old quorum are lost",
+                         log_end_.value()));
+    }
     CHECK(epoch > last_epoch(), "a leader led no epoch before this process took it");
     leader_endpoints_.clear();
     become(Role::leader, {epoch, self_.id, was_elected ? state_.voted : VoterKey{}});
@@ -55,7 +64,7 @@ void Raft::lead(WallTime wall) {
     }
     VoterSet corrected = voters();
     corrected.replace(own_entry());
-    const bool moved = quorum_.kraft_version() > 0 && corrected != voters();
+    const bool moved = quorum_.kraft_version() > 0 && (corrected != voters() || is_recovering());
     if (records.size() > 1 || moved) {
         named = encode_voters(corrected);
         records.push_back({ControlType::kraft_voters, named.span()});
@@ -167,6 +176,7 @@ FetchAnswer Raft::answer_fetch(const FetchRequest& request) const {
     answer.leader = known_leader();
     answer.log_start = log_start_.end;
     answer.error = refuse_reader(request.epoch);
+    if (request.wants_lineage && is_leader()) answer.lineage = quorum_.lineage;
     const bool is_possible = request.log.end >= Offset{0} && request.log.epoch >= LeaderEpoch{0} &&
                              request.log.epoch <= request.epoch;
     if (!is_possible) answer.error = ErrorCode::invalid_request;

@@ -54,7 +54,7 @@ Result<Reply> decode_vote(int16_t version, Buffer body) {
     TRY(Answer common, read_common(response));
     const bool granted =
         response.error_code == 0 && response.topics.front().partitions.front().vote_granted;
-    return VoteAnswer{std::move(common), granted};
+    return VoteAnswer{std::move(common), granted, response.lacks_log};
 }
 
 /// Whole batches with sound checksums; a torn one at the end comes again.
@@ -86,6 +86,7 @@ Result<Reply> decode_fetch(int16_t version, Buffer body) {
     answer.high_watermark = Offset{partition.high_watermark};
     answer.log_start = Offset{partition.log_start_offset};
     answer.founded_at = WallTime{response.founded_at};
+    answer.lineage = Lineage::parse(response.history);
     if (partition.diverging_epoch.epoch >= 0) {
         answer.diverging = LogEnd{LeaderEpoch{partition.diverging_epoch.epoch},
                                   Offset{partition.diverging_epoch.end_offset}};
@@ -189,6 +190,7 @@ Wire common_response(const Answer& answer) {
 Buffer encode_fetch(int16_t version, const FetchAnswer& answer) {
     protocol::FetchResponse response;
     response.founded_at = answer.founded_at.value();
+    if (answer.lineage) response.history = answer.lineage->to_text();
     auto& topic = response.responses.emplace_back();
     topic.topic = kQuorumTopic;
     topic.topic_id = kMetadataTopicId;
@@ -285,6 +287,7 @@ Buffer encode_reply(ApiKey key, int16_t version, const Reply& reply) {
     if (const auto* const vote = std::get_if<VoteAnswer>(&reply)) {
         auto response = common_response<protocol::VoteResponse>(*vote);
         response.topics.front().partitions.front().vote_granted = vote->granted;
+        response.lacks_log = vote->lacks_log;
         return protocol::encode(version, response).flatten();
     }
     if (const auto* const change = std::get_if<VoterAnswer>(&reply)) {

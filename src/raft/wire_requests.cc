@@ -55,6 +55,8 @@ EncodedRequest encode(const VoteRequest& vote, const std::string& cluster_id) {
     wire.cluster_id = cluster_id;
     wire.voter_id = vote.voter.id.value();
     wire.founded_at = vote.founded_at.value();
+    wire.history_id = vote.history;
+    wire.is_recovering = vote.is_recovering;
     auto& topic = wire.topics.emplace_back();
     topic.topic_name = kQuorumTopic;
     auto& partition = topic.partitions.emplace_back();
@@ -74,6 +76,7 @@ EncodedRequest encode(const BeginEpochRequest& begin, const std::string& cluster
     wire.cluster_id = cluster_id;
     wire.voter_id = begin.voter.id.value();
     wire.founded_at = begin.founded_at.value();
+    wire.history_id = begin.history;
     auto& topic = wire.topics.emplace_back();
     topic.topic_name = kQuorumTopic;
     auto& partition = topic.partitions.emplace_back();
@@ -98,6 +101,7 @@ EncodedRequest encode(const EndEpochRequest& end, const std::string& cluster_id)
     }
     put_endpoints(end.leader.endpoints, wire.leader_endpoints);
     wire.founded_at = end.founded_at.value();
+    wire.history_id = end.history;
     return encoded(wire);
 }
 
@@ -109,6 +113,8 @@ EncodedRequest encode(const FetchRequest& fetch, const std::string& cluster_id) 
     wire.max_wait_ms = milliseconds(fetch.max_wait);
     wire.max_bytes = fetch.max_bytes;
     wire.founded_at = fetch.founded_at.value();
+    wire.history_id = fetch.history;
+    wire.wants_history = fetch.wants_lineage;
     auto& topic = wire.topics.emplace_back();
     topic.topic = kQuorumTopic;
     topic.topic_id = kMetadataTopicId;
@@ -208,6 +214,8 @@ Result<Request> read_vote(int16_t version, Buffer body, const std::string& clust
     vote.pre_vote = partition.pre_vote;
     vote.voter = {BrokerId{wire.voter_id}, partition.voter_directory_id};
     vote.founded_at = WallTime{wire.founded_at};
+    vote.history = wire.history_id;
+    vote.is_recovering = wire.is_recovering;
     return vote;
 }
 
@@ -221,6 +229,7 @@ Result<Request> read_begin(int16_t version, Buffer body, const std::string& clus
                     endpoints_of(wire.leader_endpoints)};
     begin.voter = {BrokerId{wire.voter_id}, partition.voter_directory_id};
     begin.founded_at = WallTime{wire.founded_at};
+    begin.history = wire.history_id;
     return begin;
 }
 
@@ -239,6 +248,7 @@ Result<Request> read_end(int16_t version, Buffer body, const std::string& cluste
         end.successors.push_back({BrokerId{one.candidate_id}, one.candidate_directory_id});
     }
     end.founded_at = WallTime{wire.founded_at};
+    end.history = wire.history_id;
     return end;
 }
 
@@ -258,6 +268,8 @@ Result<Request> read_fetch(int16_t version, Buffer body, const std::string& clus
     fetch.max_wait = std::chrono::milliseconds(wire.max_wait_ms);
     fetch.max_bytes = std::min(wire.max_bytes, partition.partition_max_bytes);
     fetch.founded_at = WallTime{wire.founded_at};
+    fetch.history = wire.history_id;
+    fetch.wants_lineage = wire.wants_history;
     return fetch;
 }
 

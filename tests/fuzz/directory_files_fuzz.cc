@@ -3,6 +3,7 @@
 // holds. Where a checksum belongs to it, it is put behind the input.
 #include <fmt/format.h>
 
+#include "raft/history_file.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/directory_sums.h"
 #include "storage/directory/meta_properties.h"
@@ -60,6 +61,11 @@ void move_count(std::string_view text) {
 void quorum_state(std::string_view text) {
     const auto write = [](const auto& state) { return raft::to_json(state, 1, {}); };
     (void)comes_back(text, raft::parse_quorum_state, write);
+    (void)raft::parse_history_file(text);
+    const auto lineage = raft::Lineage::parse(text);
+    if (!lineage) return;
+    const raft::HistoryFile history{.lineage = *lineage};
+    CHECK(raft::parse_history_file(to_text(history)).value() == history, "a lineage comes back");
 }
 
 /// What is served for years: every question has an answer, whatever the file said.

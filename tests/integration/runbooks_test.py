@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The procedures of docs/OPERATIONS.md for disasters and moves. Each test follows the steps of the section it names.
+"""The procedures of docs/OPERATIONS.md and docs/RECOVERY.md. Each test follows the steps of the section it names.
 
 dynamic_quorum_test.py has "Add a controller" for a quorum that is dynamic already.
 """

@@ -82,6 +82,8 @@ recovery:
   votesWithoutLog: false
   # Whether a pod with an empty volume restores it from remoteStorage. Only for the loss of all volumes.
   restore: false
+  # Whether each controller runs `ottla quorum recover` before it starts. Only after the loss of the quorum.
+  quorum: false
 
 # Whether `helm upgrade` may restart pods while another one is not ready. That can interrupt the cluster.
 restartWhileDegraded: false

@@ -196,6 +196,12 @@ Examples:
 )"},
     {"quorum", R"(
   --listener NAME   default: the controller listener of the present voters
+  FILE              the node's configuration, as for `ottla start`
+  --from DIR        another node's log directory, or its __cluster_metadata-0, to compare
+  --use DIR         the copy to continue with; default: the one that contains all others
+  --voters LIST     the new voters; default: controller.quorum.voters
+  --accept-loss     go on although a copy is corrupt, or has changes that the chosen one lacks
+  --execute         default: only show the copies and what would be lost
 
 Examples:
   $ ottla quorum describe

@@ -7,6 +7,7 @@
 #include "app/cli/cli.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
+#include "app/restore/recover_command.h"
 #include "base/uuid.h"
 #include "client/administration.h"
 #include "health/cluster.h"
@@ -242,6 +243,7 @@ Result<std::unique_ptr<Command>> read_quorum_command(Arguments& arguments) {
 }  // namespace quorum_verbs
 
 int quorum_command(Arguments arguments) {
+    if (Arguments rest = arguments; rest.word() == "recover") return recover_command(std::move(rest));
     return run_parsed(std::move(arguments), quorum_verbs::read_quorum_command);
 }
 

@@ -45,6 +45,9 @@ inline constexpr std::string_view kQuorumUsage =
     "       ottla quorum add-voter ID HOST:PORT [--listener NAME]\n"
     "       ottla quorum remove-voter ID [--force]\n"
     "       ottla quorum unregister ID\n"
+    "       ottla quorum recover [FILE] [--override KEY=VALUE]... [--from DIR]... [--use DIR]\n"
+    "           [--voters ID@HOST:PORT,...] [--accept-loss] [--execute]\n"
+    "       recover: prepare a stopped node for a new quorum, after the old one is lost\n"
     "       unregister: forget a controller that is gone, so that it limits no feature level\n"
     "       HOST:PORT: the address of the new voter's controller listener\n"
     "       --force: remove a voter although it is still running";

@@ -40,6 +40,8 @@ namespace ottla::app {
 namespace {
 
 constexpr int64_t kMostShardsByDefault = 8;
+/// In place of an exit code: the node starts again, to join a recovered quorum.
+constexpr int kRestart = -1;
 
 Result<Configured> read_configuration(Arguments& arguments, bool as_image) {
     TRY(auto overrides, arguments.options("--override"));
@@ -153,13 +155,58 @@ Task<int> run_broker(io::Backend& backend,
         while (!ending.asked && !ending.failure) (void)co_await ending.came.wait();
         if (!ending.failure) log.write(LogLevel::info, "stopping");  // The broker tells a failure.
     }
-    notify_service_manager("STOPPING=1\nSTATUS=Stopping", log);
-    ending.over.notify_all();
+    const std::optional<Error> failure = started ? ending.failure : started.error();
+    const bool restarts = failure && failure->code == ErrorCode::rebootstrap_required;
+    if (!restarts) {
+        notify_service_manager("STOPPING=1\nSTATUS=Stopping", log);
+        ending.over.notify_all();
+    }
     const Status stopped = co_await broker.stop();
+    if (restarts) {
+        ending.over.notify_all();
+        co_await runtime.yield();
+        if (!ending.asked) co_return kRestart;
+    }
     if (!started && !ending.asked) co_return fail_start(started.error(), settings, log);
     if (ending.failure || !stopped) co_return 1;
     log.conclude("shutdown complete");
     co_return 0;
+}
+
+int run_node(const Configured& configured,
+             ServerLog& log,
+             bool as_image,
+             std::optional<std::string> when_ready) {
+    const uint32_t shards = shard_count(configured.settings);
+    io::BackendOptions options{.shards = shards, .is_broker = true};
+    const uint64_t allowed = io::memory_limit();
+    const int64_t asked = configured.settings.number(setting::kOttlaMemoryBytes);
+    const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
+    if (plan.returns_large_blocks) io::return_large_blocks();
+    io::disable_fast_bins();
+    configure_backend(options, configured.settings, plan);
+    options.warn = [&log](const std::string& line) { log.write(LogLevel::warning, line); };
+    options.web = java_web_options();
+    io::Backend backend(std::move(options));
+    BrokerParts parts{.settings = configured.settings, .shards = {}, .log = log, .faults = {}};
+    parts.memory_limit = allowed;
+    parts.host_name =
+        machine_name(configured.settings.list(setting::kControllerQuorumBootstrapServers));
+    for (const std::string& name : broker::key_files(parts.settings)) {
+        auto content = read_text_file(name);
+        if (content) parts.key_files.emplace(name, *std::move(content));
+    }
+    parts.key_renewal = &backend;
+    for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
+    parts.external_auth = &backend.external_auth();
+    const auto stores = open_broker_stores(backend, parts.settings);
+    if (!stores) return fail_start(stores.error(), configured.settings, log);
+    for (const auto& store : *stores) parts.object_stores.push_back(store.get());
+    auto broker = make_broker(std::move(parts));
+    if (!broker) return fail_start(broker.error(), configured.settings, log);
+    warn_of_settings_without_effect(configured, log);
+    if (as_image && !when_ready) when_ready = container::ready_line((*broker)->id().value());
+    return backend.run(run_broker(backend, **broker, log, configured.settings, when_ready));
 }
 
 }  // namespace
@@ -186,35 +233,9 @@ int start_command(Arguments arguments) {
     if (!usable) return fail_start(usable.error(), configured->settings, *log);
     io::ThreadBudget::of_process().set_limit(io::startable_threads(),
                                              io::essential_threads(shards));
-    io::BackendOptions options{.shards = shards, .is_broker = true};
-    const uint64_t allowed = io::memory_limit();
-    const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);
-    const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
-    if (plan.returns_large_blocks) io::return_large_blocks();
-    io::disable_fast_bins();
-    configure_backend(options, configured->settings, plan);
-    options.warn = [&log](const std::string& line) { log->write(LogLevel::warning, line); };
-    options.web = java_web_options();
-    io::Backend backend(std::move(options));
-    BrokerParts parts{.settings = configured->settings, .shards = {}, .log = *log, .faults = {}};
-    parts.memory_limit = allowed;
-    parts.host_name =
-        machine_name(configured->settings.list(setting::kControllerQuorumBootstrapServers));
-    for (const std::string& name : broker::key_files(parts.settings)) {
-        auto content = read_text_file(name);
-        if (content) parts.key_files.emplace(name, *std::move(content));
-    }
-    parts.key_renewal = &backend;
-    for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
-    parts.external_auth = &backend.external_auth();
-    const auto stores = open_broker_stores(backend, parts.settings);
-    if (!stores) return fail_start(stores.error(), configured->settings, *log);
-    for (const auto& store : *stores) parts.object_stores.push_back(store.get());
-    auto broker = make_broker(std::move(parts));
-    if (!broker) return fail_start(broker.error(), configured->settings, *log);
-    warn_of_settings_without_effect(*configured, *log);
-    if (as_image && !*when_ready) *when_ready = container::ready_line((*broker)->id().value());
-    return backend.run(run_broker(backend, **broker, *log, configured->settings, *when_ready));
+    int code = kRestart;
+    while (code == kRestart) code = run_node(*configured, *log, as_image, *when_ready);
+    return code;
 }
 
 }  // namespace ottla::app

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/recovery_epochs.h"
 #include "base/settings/object_store.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
@@ -58,9 +59,11 @@ Task<Status> MetadataBackup::update(uint32_t generation) {
     saved_.bytes = next.bytes;
     if (!bytes.empty()) {
         saved_.hash = 0;  // A write that fails may have happened.
+        // A quorum recovery can go back to a lower offset, but not to a lower epoch.
+        const auto recoveries = static_cast<uint32_t>(image->epoch.value() / kRecoveryEpochGap);
         const std::string key =
             remote::head_key(remote::kClusterBackupFolder,
-                             {generation, 0, static_cast<uint64_t>(image->end.value())});
+                             {generation, recoveries, static_cast<uint64_t>(image->end.value())});
         CO_TRY_STATUS(co_await store_.write(key, bytes));
         CO_TRY_STATUS(co_await remove_older(key, image));
     }

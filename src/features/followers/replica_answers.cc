@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/recovery_epochs.h"
 #include "config/node_facts.h"
 #include "features/followers/continuation.h"
 #include "features/followers/replica_fetcher.h"
@@ -45,6 +46,18 @@ bool needs_new_log(replication::Partition& partition, BrokerId self, storage::Ep
     const Offset common_end = own_end == kNoOffset ? leaders.end : std::min(own_end, leaders.end);
     return leaders.end < log.log_start() || ((log.config().compacts || log.has_remote_part()) &&
                                              common_end < partition.high_watermark());
+}
+
+/// A recovery can bring back an ISR whose members lack committed records, and one of them may lead now.
+bool may_lose_committed(replication::Partition& partition,
+                        const NodeFacts& node,
+                        storage::EpochEnd leaders) {
+    const storage::Log& log = partition.log();
+    const Offset own_end = log.end_offset_for_epoch(leaders.epoch).end;
+    const Offset common_end = std::max(
+        log.log_start(), own_end == kNoOffset ? leaders.end : std::min(own_end, leaders.end));
+    return common_end < (node.has_replaced_metadata ? log.log_end() : partition.high_watermark()) &&
+           is_across_recovery(log.epoch_at(common_end), partition.leadership().epoch);
 }
 
 /// Whether the leader has the next records only in the remote store, in which case the log is restarted behind them.
@@ -175,14 +188,15 @@ bool ReplicaFetcher::accepts(const PartitionKey& key,
     return false;
 }
 
-Task<> ReplicaFetcher::replicate_again(PartitionKey key, std::string why) {
+Task<> ReplicaFetcher::replicate_again(PartitionKey key, std::string why, bool keeps_old) {
     const Gate::Pass inside = inside_.enter();
     if (!inside) co_return;
     replication::Partition& partition = *find(key);
     log_.write(LogLevel::warning,
-               fmt::format("deleting {} to replicate it again: {}", partition.log().path(), why));
+               fmt::format("{} {} to replicate it again: {}",
+                           keeps_old ? "setting aside" : "deleting", partition.log().path(), why));
     leave(key);
-    (void)co_await controller_.recreate_log(key, partition.leadership().epoch, false);
+    (void)co_await controller_.recreate_log(key, partition.leadership().epoch, keeps_old);
 }
 
 bool ReplicaFetcher::take_records(const PartitionKey& key,
@@ -241,6 +255,19 @@ Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
 
 Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     replication::Partition* const partition = find(parting.key);
+    if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
+        may_lose_committed(*partition, node_, parting.leaders)) {
+        if (!is_isr_member(*partition, node_.id)) {
+            co_await replicate_again(
+                parting.key, "it has records from before a quorum recovery that the leader lacks",
+                true);
+            co_return Status();
+        }
+        // An empty log must not be in the ISR, so it waits until the leader has removed it.
+        set_reshaping(parting.key, parting.epoch, false);
+        if (followed_.contains(parting.key)) rest(parting.key, 1s);
+        co_return Status();
+    }
     if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
         needs_new_log(*partition, node_.id, parting.leaders)) {
         co_await replicate_again(parting.key,

@@ -120,7 +120,7 @@ private:
                  const Buffer& records,
                  replication::PurgeInfo purges);
     /// Has the node replace the log with an empty one.
-    Task<> replicate_again(PartitionKey key, std::string why);
+    Task<> replicate_again(PartitionKey key, std::string why, bool keeps_old = false);
     /// Once, until the partition goes on.
     void complain(const PartitionKey& key, std::string_view what);
     void rest(const PartitionKey& key, Duration longest);

@@ -36,8 +36,8 @@ public:
         return node_.metadata.metadata_valid_until();
     }
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
-    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch, bool) override {
-        node_.metadata.recreate_log(key, epoch);
+    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch, bool keeps_old) override {
+        node_.metadata.recreate_log(key, {epoch, keeps_old});
     }
     void log_moved(const broker::AssignedLog& log) override {
         node_.partitions.placement().moved(log);

@@ -42,10 +42,11 @@ MetadataApplier::MetadataApplier(Lifecycle& lifecycle,
       applied_(lifecycle.runtime()) {}
 
 /// The node keeps its place in the quorum meanwhile, which the election of other leaders may need.
-Task<Status> MetadataApplier::wait_for_lost_logs() {
+Task<Status> MetadataApplier::wait_for_lost_logs(bool may_rebuild) {
     while (true) {
         CO_TRY(std::string awaited,
-               partitions_.placement().check_lost_logs(*quorum_.image(), partitions_.inventory()));
+               partitions_.placement().check_lost_logs(*quorum_.image(), partitions_.inventory(),
+                                                       may_rebuild));
         awaits_rebuild_ = !awaited.empty();
         if (!awaits_rebuild_) co_return Status();
         while (published_.size() > 1) published_.pop_front();  // load_image reads only the last.
@@ -161,8 +162,8 @@ Instant MetadataApplier::metadata_valid_until() {
     return valid_until_;
 }
 
-void MetadataApplier::recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) {
-    to_recreate_[key] = epoch;
+void MetadataApplier::recreate_log(const broker::PartitionKey& key, Recreation how) {
+    to_recreate_[key] = how;
     published_changed_.notify_all();
 }
 

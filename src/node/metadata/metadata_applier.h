@@ -29,7 +29,7 @@ public:
                     PartitionManager& partitions);
 
     /// Before the broker registers, which makes the metadata forget where its lost logs were.
-    Task<Status> wait_for_lost_logs();
+    Task<Status> wait_for_lost_logs(bool may_rebuild);
     [[nodiscard]] bool awaits_rebuild() const { return awaits_rebuild_; }
     Task<Status> load_image();
     /// Applies the images after that one until the node stops, and calls `on_applied` after each.
@@ -46,7 +46,7 @@ public:
     [[nodiscard]] Event& applied() { return applied_; }
     [[nodiscard]] Instant metadata_valid_until();
     /// It happens between two images.
-    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch);
+    void recreate_log(const broker::PartitionKey& key, Recreation how);
 
     void on_published(metadata::ImagePtr image, metadata::MetadataChanges changes) override;
     void on_controllers(std::map<BrokerId, Endpoint> controllers) override;
@@ -75,7 +75,7 @@ private:
     Counter& isr_expands_;
     std::optional<StallWatch> stalls_;
     std::deque<Published> published_;
-    std::map<broker::PartitionKey, LeaderEpoch> to_recreate_;
+    std::map<broker::PartitionKey, Recreation> to_recreate_;
     Offset applied_end_{0};
     Instant valid_until_;
     bool awaits_rebuild_ = false;

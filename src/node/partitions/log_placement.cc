@@ -107,7 +107,8 @@ const storage::ServedDirectory* LogPlacement::failed_directory(const Uuid& id) c
 }
 
 Result<std::string> LogPlacement::check_lost_logs(const metadata::MetadataImage& image,
-                                                  const PartitionInventory& inventory) const {
+                                                  const PartitionInventory& inventory,
+                                                  bool may_rebuild) const {
     const std::vector<std::string> given_up = config_.settings.list(setting::kOttlaLostDirectories);
     std::map<Uuid, std::vector<TopicPartition>> lost;
     for (const auto& [name, topic] : image.topics) {
@@ -121,7 +122,7 @@ Result<std::string> LogPlacement::check_lost_logs(const metadata::MetadataImage&
     for (const auto& [directory, logs] : lost) {
         const std::string id = to_string(directory);
         if (std::ranges::find(given_up, id) != given_up.end()) continue;
-        if (config_.settings.flag(setting::kOttlaRebuildLostDirectories)) {
+        if (may_rebuild || config_.settings.flag(setting::kOttlaRebuildLostDirectories)) {
             TRY(std::string blocker, rebuild_blocker(image, config_.id, directory, logs));
             if (!blocker.empty()) return blocker;
             rebuilt.push_back(

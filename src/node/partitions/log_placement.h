@@ -25,7 +25,8 @@ public:
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
     /// With ottla.rebuild.lost.directories, it returns what to wait for instead (lost_replicas.h); empty: nothing.
     [[nodiscard]] Result<std::string> check_lost_logs(const metadata::MetadataImage& image,
-                                                      const PartitionInventory& inventory) const;
+                                                      const PartitionInventory& inventory,
+                                                      bool may_rebuild) const;
     /// It has just failed. The metadata says so only later, and on a single node never.
     void avoid_directory(const Uuid& id) { avoided_.insert(id); }
     [[nodiscard]] bool has_failed_at_startup(const std::string& path) const;

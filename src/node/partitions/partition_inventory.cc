@@ -45,7 +45,7 @@ std::optional<ObsoleteLog::Fate> PartitionInventory::fate_of(const metadata::Met
     const metadata::TrashEntry entry(image, log.topic_id);
     if (entry.is_discarded() && entry.number(metadata::kTrashPurged)) return Fate::remove;
     // Metadata that was lost may have undeleted it.
-    if (!evidence_.trusts_assignments) return Fate::unexplained;
+    if (!evidence_.trusts_trash) return Fate::unexplained;
     if (entry.deleted()) return Fate::trash;
     return fate == metadata::LogFate::deleted || entry.is_discarded() ? Fate::remove
                                                                       : Fate::unexplained;

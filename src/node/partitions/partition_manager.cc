@@ -207,16 +207,19 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     }
 }
 
-Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> logs) {
+Task<> PartitionManager::recreate(std::map<broker::PartitionKey, Recreation> logs) {
     Plan plan;
-    for (const auto& [key, epoch] : logs) {
+    for (const auto& [key, how] : logs) {
         const metadata::Partition* const partition = partition_in(*image_, key);
-        if (partition == nullptr || partition->leader_epoch != epoch) continue;
+        if (partition == nullptr || partition->leader_epoch != how.epoch) continue;
         const metadata::TopicPtr topic = image_->topic(key.topic_id);
+        std::optional<storage::KeptLog> keep_as;
+        if (how.keeps_old && !facts_.faults.planted("delete-diverged-log"))
+            keep_as = trash_.as_unexplained(*image_, key, {topic->name, key.index});
         plan_removal(*topic, key.index,
                      {ErrorCode::not_leader_or_follower,
                       "this replica is being deleted and replicated again"},
-                     plan);
+                     plan, std::move(keep_as));
         plan_partition(*image_, *topic, key.index, plan);
     }
     co_await change_roles_of(plan, image_);

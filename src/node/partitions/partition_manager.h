@@ -34,6 +34,12 @@
 
 namespace ottla::node {
 
+struct Recreation {
+    LeaderEpoch epoch;
+    /// The old log is set aside, not deleted.
+    bool keeps_old = false;
+};
+
 class PartitionManager {
 public:
     PartitionManager(const broker::NodeFacts& facts, broker::Shard& control, Logger& log);
@@ -50,7 +56,7 @@ public:
     /// The next one.
     Task<Status> apply(metadata::ImagePtr image, metadata::MetadataChanges changes);
     /// Between two applies: deletes these logs and makes them anew, where the leader epoch is still that one.
-    Task<> recreate(std::map<broker::PartitionKey, LeaderEpoch> logs);
+    Task<> recreate(std::map<broker::PartitionKey, Recreation> logs);
     /// After the last apply. No follower will fetch and no ISR will shrink any more, so requests that wait
     /// for either fail now. Otherwise the shutdown would last as long as their timeouts.
     Task<> resign();

@@ -88,12 +88,6 @@ Task<Status> QuorumMember::join() {
     co_return *quorum_started_;
 }
 
-metadata::DeletionEvidence QuorumMember::deletion_evidence() const {
-    // A quorum that never knew this broker may have been founded anew.
-    if (image()->broker(config_.id) == nullptr) return {};
-    return {quorum_->found().topics(), true};
-}
-
 Task<> QuorumMember::start_quorum() {
     const Gate::Pass pass = lifecycle_.background().enter();
     quorum_started_ = co_await quorum_->start();
@@ -185,7 +179,9 @@ void QuorumMember::snapshot_taken(const Status& how) {
 }
 
 void QuorumMember::quorum_failed(const Error& why) {
-    if (why.code == ErrorCode::inconsistent_cluster_id) return lifecycle_.fail_with(why);
+    if (why.code == ErrorCode::inconsistent_cluster_id ||
+        why.code == ErrorCode::rebootstrap_required)
+        return lifecycle_.fail_with(why);
     lifecycle_.fail_with({why.code, fmt::format("the metadata log has failed: {}", why.detail)});
 }
 

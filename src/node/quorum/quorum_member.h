@@ -13,7 +13,6 @@
 #include "config/node_facts.h"
 #include "controller/driver.h"
 #include "controller/event_counters.h"
-#include "metadata/deletion_evidence.h"
 #include "node/lifecycle/lifecycle.h"
 #include "node/quorum/quorum_link.h"
 #include "node/quorum/quorum_setup.h"
@@ -53,8 +52,6 @@ public:
         return *quorum_;
     }
     [[nodiscard]] metadata::ImagePtr image() const { return driver().image(); }
-    /// After `join`, and before this process registers as a broker.
-    [[nodiscard]] metadata::DeletionEvidence deletion_evidence() const;
     [[nodiscard]] const QuorumSetup& setup() const { return setup_; }
     [[nodiscard]] const broker::PeerListeners& peer_listeners() const { return peer_listeners_; }
     [[nodiscard]] peers::ControllerChannel& channel() { return channel_; }

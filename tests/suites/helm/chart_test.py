@@ -402,7 +402,7 @@ class Creation(Release):
         self.deploy("--wait")
         self.write()
 
-    def test_two_lost_volumes_wait_for_the_operator(self):
+    def lose_two_volumes(self):
         self.deploy("--wait")
         self.write()
         self.kubectl("delete", "--wait=false", "pvc", "data-ottla-1", "data-ottla-2")
@@ -411,6 +411,16 @@ class Creation(Release):
         self.kubectl("delete", "pods", *PODS[1:])
         KUBELET.unschedulable.clear()
         self.assert_no_cluster(PODS[1:])
+
+    def test_the_quorum_is_recovered_after_two_lost_volumes(self):
+        self.lose_two_volumes()
+        self.deploy(recovery={"quorum": True})
+        self.kubectl("delete", "pods", *PODS)
+        self.wait_ready()
+        self.assert_complete()
+
+    def test_two_lost_volumes_wait_for_the_operator(self):
+        self.lose_two_volumes()
         self.deploy(recovery={"votesWithoutLog": True})
         self.kubectl("delete", "pods", *PODS[1:])
         self.wait_ready()

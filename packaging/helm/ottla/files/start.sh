@@ -98,4 +98,13 @@ if [[ -v RESTORE_BROKERS ]]; then
     # Like `ottla start`, it reads this file without the image's rules.
     env -u OTTLA_CONTAINER ottla restore "${node[@]}" --brokers "$RESTORE_BROKERS" --ignore-formatted
 fi
+if [[ -v RECOVER_QUORUM && $roles == *controller* ]]; then
+    # The operator puts a broker's metadata into `copy` to compare it, or into `use` to choose it.
+    copies=()
+    [[ ! -d /var/lib/kafka/data/copy ]] || copies+=(--from /var/lib/kafka/data/copy)
+    [[ ! -d /var/lib/kafka/data/use ]] || copies+=(--use /var/lib/kafka/data/use --accept-loss)
+    env -u OTTLA_CONTAINER ottla quorum recover "${node[@]}" "${copies[@]}" --execute
+    # A later start must not go back to them.
+    for path in /var/lib/kafka/data/{copy,use}; do [[ ! -d $path ]] || mv "$path" "$path.$EPOCHSECONDS"; done
+fi
 exec ottla start "${node[@]}"

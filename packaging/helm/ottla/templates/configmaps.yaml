@@ -18,7 +18,7 @@ data:
     ssl.truststore.location=/etc/ottla/tls/ca.crt
     {{- end }}
 ---
-# These settings matter only to a node that starts with an empty volume, so a change restarts no pod.
+# These settings matter only to a node that starts after a loss of volumes, so a change restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -36,6 +36,9 @@ data:
   {{- end }}
   {{- if .Values.recovery.votesWithoutLog }}
   KAFKA_OTTLA_VOTES_WITHOUT_LOG: "true"
+  {{- end }}
+  {{- if .Values.recovery.quorum }}
+  RECOVER_QUORUM: "true"
   {{- end }}
   {{- if .Values.recovery.restore }}
   RESTORE_BROKERS: {{ until (int .Values.replicas) | join "," | quote }}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/directories/quorum_recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <tuple>
+#include <utility>
+
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
+#include "base/uuid.h"
+#include "config/log_dirs.h"
+#include "config/storage_settings.h"
+#include "node/quorum/lost_metadata.h"
+#include "node/quorum/quorum_setup.h"
+#include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::node {
+namespace {
+
+using storage::join_path;
+
+constexpr std::string_view kMetadataFolderName = "__cluster_metadata-0";
+constexpr uint64_t kMaxMetaPropertiesBytes = 64ULL * 1024;
+
+/// How much of `part` is in `whole`.
+Offset common_end(const raft::MetadataCopy& part, const raft::MetadataCopy& whole) {
+    const auto [first, second] = std::minmax(part.state.founded_at, whole.state.founded_at);
+    if (first != WallTime{0} && first != second) return Offset{0};
+    return std::min(part.quorum.lineage.agreement(part.log, whole.quorum.lineage).end,
+                    whole.log.end);
+}
+
+bool lacks_committed(const raft::MetadataCopy& whole, const raft::MetadataCopy& part) {
+    const Offset committed = std::max(part.snapshot.end, part.committed.value_or(part.log).end);
+    return common_end(part, whole) < std::min(committed, part.log.end);
+}
+
+}  // namespace
+
+QuorumRecovery::QuorumRecovery(Ports ports, const broker::NodeFacts& node, RecoveryOptions options)
+    : ports_(ports),
+      node_(node),
+      options_(std::move(options)),
+      directory_(node.settings.find(setting::kMetadataLogDir).value_or("")) {
+    const std::vector<std::string> log_dirs = broker::configured_log_dirs(node.settings);
+    if (directory_.empty() && !log_dirs.empty()) directory_ = log_dirs.front();
+    folder_ = join_path(directory_, kMetadataFolderName);
+}
+
+Task<Status> QuorumRecovery::lock() {
+    CO_TRY(locked_, co_await LogDirectories::open(ports_, node_,
+                                                  broker::storage_settings(node_.settings, node_)));
+    const Status finished = co_await raft::finish_replacement(ports_.files, folder_);
+    co_return !finished && finished.error().code == ErrorCode::not_found ? Status() : finished;
+}
+
+Task<SurvivingCopy> QuorumRecovery::read(std::string path) {
+    SurvivingCopy found{.path = path, .image = std::make_shared<metadata::MetadataImage>()};
+    std::string directory = path.substr(0, path.rfind(kMetadataFolderName));
+    if (directory.empty()) directory = ".";
+    const auto meta = co_await storage::read_file(
+        ports_.files, join_path(directory, storage::kMetaPropertiesFile), kMaxMetaPropertiesBytes);
+    if (const auto owner = storage::parse_meta_properties(meta ? meta->text() : ""))
+        found.owner = *owner;
+    const std::string inner = join_path(path, kMetadataFolderName);
+    const auto has_inner = co_await ports_.files.status(inner);
+    if (has_inner) path = inner;
+    auto copy = co_await raft::read_metadata_copy(ports_.files, path);
+    const auto image = copy ? image_of(*copy) : std::unexpected(copy.error());
+    if (!image) {
+        if (image.error().code != ErrorCode::not_found) found.damage = image.error().detail;
+        co_return found;
+    }
+    found.copy = *std::move(copy);
+    found.image = *image;
+    const std::optional<raft::LogEnd>& committed = found.copy.committed;
+    if (committed ? committed->end > found.copy.log.end : found.copy.is_torn)
+        found.damage = fmt::format("it is unreadable from offset {}", found.copy.log.end.value());
+    co_return found;
+}
+
+Task<Status> QuorumRecovery::compare() {
+    copies_.push_back(co_await read(directory_));
+    if (options_.choice) options_.sources.push_back(*options_.choice);
+    for (const std::string& path : options_.sources) {
+        if (std::ranges::count(copies_, path, &SurvivingCopy::path) != 0) continue;
+        copies_.push_back(co_await read(path));
+        if (copies_.back().is_empty() && copies_.back().damage.empty())
+            co_return fail(ErrorCode::not_found, path + " contains no metadata log");
+    }
+    choose();
+    co_return Status();
+}
+
+void QuorumRecovery::choose() {
+    const auto rank = [this](const SurvivingCopy& one) {
+        const bool is_complete = std::ranges::none_of(copies_, [&one](const SurvivingCopy& other) {
+            return lacks_committed(one.copy, other.copy);
+        });
+        return std::tuple(one.path == options_.choice, is_complete, one.copy.log);
+    };
+    chosen_ = static_cast<size_t>(std::ranges::max_element(copies_, {}, rank) - copies_.begin());
+    for (SurvivingCopy& one : copies_) {
+        one.diverges = common_end(one.copy, chosen().copy) < one.copy.log.end;
+        one.loses_committed = lacks_committed(chosen().copy, one.copy);
+    }
+}
+
+Status QuorumRecovery::check() {
+    TRY_STATUS(check_cluster_id());
+    TRY_STATUS(check_voters());
+    return check_loss();
+}
+
+Status QuorumRecovery::check_cluster_id() {
+    const std::optional<storage::MetaProperties>& own = copies_.front().owner;
+    if (own && own->node_id != node_.id) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{} belongs to node {}, but node.id is {}: give another node's "
+                                "directory with --from",
+                                directory_, own->node_id.value(), node_.id.value()));
+    }
+    cluster_id_ = own ? own->cluster_id : node_.settings.find(setting::kClusterId).value_or("");
+    for (const SurvivingCopy& one : copies_) {
+        if (!one.owner) continue;
+        if (cluster_id_.empty()) cluster_id_ = one.owner->cluster_id;
+        if (cluster_id_ == one.owner->cluster_id) continue;
+        return fail(ErrorCode::inconsistent_cluster_id,
+                    fmt::format("{} belongs to cluster {}, not to {}", one.path,
+                                one.owner->cluster_id, cluster_id_));
+    }
+    if (!cluster_id_.empty()) return {};
+    return fail(ErrorCode::invalid_config,
+                "the cluster id is unknown: add --override cluster.id=ID, with the id in a "
+                "surviving node's meta.properties");
+}
+
+Status QuorumRecovery::check_voters() {
+    TRY(const QuorumSetup setup, read_quorum_setup(node_));
+    voters_ = setup.static_voters;
+    if (options_.voters) {
+        broker::NodeFacts given = node_;
+        TRY_STATUS(given.settings.set(setting::kControllerQuorumVoters.name, *options_.voters,
+                                      Settings::Source::command_line));
+        const auto named = read_quorum_setup(given);
+        if (!named) return fail(ErrorCode::invalid_argument, "--voters: " + named.error().detail);
+        voters_ = named->static_voters;
+    }
+    if (voters_.voters.empty())
+        return fail(ErrorCode::invalid_argument, "name the new voters: --voters ID@HOST:PORT,...");
+    if (chosen().is_empty()) {
+        if (!voters_.is_only(node_.id) && !options_.choice) return {};
+        return fail(ErrorCode::not_found,
+                    "there is no metadata to start the quorum from: give a copy with --from");
+    }
+    if (chosen().copy.quorum.kraft_version() > 0 || voters_ == setup.static_voters) return {};
+    return fail(ErrorCode::invalid_config,
+                "the quorum is static: list the new voters in controller.quorum.voters on every "
+                "node, and leave out --voters");
+}
+
+Status QuorumRecovery::check_loss() const {
+    for (const SurvivingCopy& one : copies_) {
+        if (one.loses_committed && !(options_.choice && options_.accepts_loss)) {
+            return fail(ErrorCode::policy_violation,
+                        fmt::format("{} has committed changes that {} lacks: choose a copy with "
+                                    "--use DIR --accept-loss",
+                                    one.path, chosen().path));
+        }
+        if (!one.damage.empty() && !options_.accepts_loss) {
+            return fail(ErrorCode::policy_violation,
+                        fmt::format("the metadata log in {} is corrupt ({}): add --accept-loss to "
+                                    "go on without what only it had",
+                                    one.path, one.damage));
+        }
+    }
+    return {};
+}
+
+bool QuorumRecovery::replaces_own() const {
+    const SurvivingCopy& own = copies_.front();
+    return chosen_ != 0 || own.is_empty() || own.copy.is_torn || !own.damage.empty();
+}
+
+/// The metadata directory comes last: without its meta.properties the node does not start.
+Task<Result<std::vector<std::string>>> QuorumRecovery::find_unformatted() {
+    std::vector<std::string> paths;
+    if (copies_.front().owner) co_return paths;
+    for (const storage::ServedDirectory& directory : locked_->served()) {
+        if (directory.failure) co_return std::unexpected(*directory.failure);
+        if (!directory.directory_id.is_zero()) continue;
+        CO_TRY(auto entries, co_await ports_.files.list(directory.path));
+        std::erase_if(entries, [](const auto& one) { return one.name == kMetadataFolderName; });
+        if (std::ranges::any_of(entries, storage::tells_of_logs)) {
+            co_return fail(ErrorCode::invalid_config,
+                           directory.path + " contains logs but no meta.properties: restore it");
+        }
+        paths.insert(paths.begin(), directory.path);
+    }
+    co_return paths;
+}
+
+Task<Status> QuorumRecovery::execute() {
+    CHECK(locked_ != nullptr, "the copies were compared under the lock");
+    CO_TRY_STATUS(check());
+    CO_TRY(const auto unformatted, co_await find_unformatted());
+    FileSystem& files = ports_.files;
+    const Status made = co_await files.make_directory(folder_);
+    if (!made && made.error().code != ErrorCode::already_exists) co_return made;
+    CO_TRY_STATUS(co_await files.sync_directory(directory_));
+    if (!unformatted.empty())
+        CO_TRY_STATUS(co_await files.put(join_path(folder_, raft::kRebuildMarker), {}));
+    CO_TRY_STATUS(co_await write_log());
+    for (const std::string& path : unformatted) {
+        const uint64_t high = ports_.runtime.random();
+        const uint64_t low = ports_.runtime.random();
+        const storage::MetaProperties meta{cluster_id_, node_.id, make_uuid(high, low)};
+        CO_TRY_STATUS(co_await files.sync_directory(storage::parent_path(path)));
+        CO_TRY_STATUS(co_await storage::replace_file(
+            files, join_path(path, storage::kMetaPropertiesFile), Buffer::copy_of(to_text(meta))));
+    }
+    co_return Status();
+}
+
+Task<Status> QuorumRecovery::write_log() {
+    raft::MetadataCopy copy = chosen().copy;
+    raft::QuorumState state = copies_.front().copy.state;
+    // The node must not vote in an ordinary election as if it had all that it once acknowledged.
+    const bool is_catching_up = state.is_catching_up || replaces_own();
+    for (const SurvivingCopy& one : copies_) {
+        const LeaderEpoch seen = std::max(one.copy.state.epoch, one.copy.log.epoch);
+        if (seen > state.epoch) state = {.epoch = seen};
+    }
+    state.is_catching_up = is_catching_up && node_.is_controller;
+    state.founded_at = copy.state.founded_at;
+    copy.state = state;
+    raft::HistoryFile history{std::min(copy.committed.value_or(raft::LogEnd()), copy.log),
+                              copy.quorum.lineage, voters_};
+    history.lineage.truncate_end(std::max(history.committed.end, copy.snapshot.end));
+    if (!replaces_own()) {
+        CO_TRY_STATUS(co_await raft::write_state_file(ports_.files, folder_, copy));
+        co_return co_await raft::write_history_file(ports_.files, folder_, std::move(history));
+    }
+    CO_TRY_STATUS(co_await raft::stage_replacement(ports_.files, folder_, std::move(copy),
+                                                   std::move(history), copies_.front().diverges));
+    co_return co_await raft::finish_replacement(ports_.files, folder_);
+}
+
+}  // namespace ottla::node
