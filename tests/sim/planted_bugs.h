@@ -58,6 +58,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"count-flushes-during-sync", {"storage", "points"}, {kFileCorrupt}},
     // A flush that ends within a batch, where its blocks do, counts all of that batch.
     {"count-unwritten-rest", {"storage", "points"}, {kFileCorrupt}},
+    // After a recovery, a follower deletes records that a leader from a stale ISR lacks.
+    {"delete-diverged-log", {"recovery"}, {"is gone without a decision"}},
     // A share partition delivers a delayed record before its time.
     {"deliver-before-due", {"quorum-queue"}, {"before its time"}},
     // A segment takes direct writes before its name is durable.
@@ -146,6 +148,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"retry-failed-sync",
      {"storage", "points"},
      {kWrongAfterRestart, "is corrupt or missing, although the later group"}},
+    // A broker obeys the shorter retention that a recovery has brought back.
+    {"roll-back-retention", {"recovery"}, {"is gone without a decision"}},
     // The read cache serves records that it read before their segment was truncated or replaced.
     {"serve-stale-piece", {"storage", "points"}, {"read another batch"}},
     // Batches from the remote store are served without a check.
