@@ -8,7 +8,19 @@ import urllib.request
 
 from harness import Broker, cli, free_port
 from local_cluster import ask, wait_until
-from share_delivery_test import ACCEPT, REJECT, RELEASE, SHORT, Consumer, Session, ShareGroup, Topic, acks, batch
+from share_delivery_test import (
+    ACCEPT,
+    REJECT,
+    RELEASE,
+    SHORT,
+    Consumer,
+    Producer,
+    Session,
+    ShareGroup,
+    Topic,
+    acks,
+    batch,
+)
 
 ORDERED = {"ottla.share.ordering": "key"}
 
@@ -129,6 +141,25 @@ class Queues(unittest.TestCase):
             group.configure({"ottla.share.ordering": ordering})
             self.assertEqual(consumer.commit(acks(*held[0][:2], ACCEPT)), 0)
             self.assertEqual(held := consumer.poll() or consumer.poll(), [expected])
+
+    def test_redrive_commits_nothing_that_its_producer_did_not(self):
+        self.s.wait_for_coordinators()
+        producers = [Producer(self.s, self.topic) for _ in range(2)]
+        for producer in producers:
+            self.s.prepare("Produce", producer.produce(count=1))
+        copied = {"errors.deadletterqueue.topic.name": "dlq.all", "errors.deadletterqueue.copy.record.enable": "true"}
+        group = ShareGroup(self.s, self.topic, copied)
+        consumer = Consumer(group)
+        self.assertEqual(consumer.poll(), [(0, 1, 1)])
+        consumer.commit(acks(0, 1, REJECT), share_session_epoch=-1)
+        wait_until(lambda: self.metric("ottla_share_dead_letters_total") == [2])
+        redrive = (self.broker, "group", "redrive", group.name, "--execute")
+        self.assertIn(b"not known yet", cli(*redrive, check=False).stderr)
+        for producer, commits in zip(producers, (False, True), strict=True):
+            self.s.prepare("EndTxn", producer.end(commits))
+        wait_until(lambda: self.s.setup.end_offset(self.topic.name) == 4)
+        self.assertIn(b"skipped 1 record(s) of aborted", cli(*redrive).stderr)
+        self.assertEqual(self.s.setup.end_offset(self.topic.name), 5)
 
     def test_redrive_sends_each_record_of_its_group_once_with_its_headers(self):
         self.produce("gone:0 a:1", "--header", "trace=7")

@@ -85,6 +85,18 @@ std::optional<client::RecordToSend> recover_record(const ConsumedRecord& letter,
     return record;
 }
 
+/// A share group reads uncommitted records by default. Sent again, they would be committed.
+Result<bool> is_aborted(const TopicPartition& source, std::span<const ConsumedRecord> original) {
+    using enum client::TransactionOutcome;
+    if (original.empty()) return false;
+    if (original.front().transaction != open) return original.front().transaction == aborted;
+    return fail(
+        ErrorCode::concurrent_transactions,
+        fmt::format("the outcome of the transaction at offset {} of {}-{} is not known yet: try "
+                    "again later",
+                    original.front().offset.value(), source.topic, source.partition.value()));
+}
+
 class Redrive final : public Command {
 public:
     std::string group;
@@ -102,6 +114,8 @@ public:
             missing += count.missing;
         }
         if (done || !rows.rows.empty()) print(render(rows, session.format));
+        if (aborted_ > 0)
+            notice(fmt::format("skipped {} record(s) of aborted transactions", aborted_));
         CO_TRY_STATUS(done);
         if (counts_.empty())
             notice(fmt::format("topic {} has no new dead letters of group {}", topic, group));
@@ -208,6 +222,7 @@ private:
         const std::optional<LogRange>& range = ranges.begin()->second;
         if (!range) co_return offline(source);
         client::Consumer consumer(session.client, source.topic, 256 * 1024);
+        consumer.mark_transactions();
         for (auto next = letters.begin(); next != letters.end();) {
             std::vector<ConsumedRecord> originals;
             Offset end = next->first < range->start ? range->start : Offset{INT64_MAX};
@@ -220,6 +235,9 @@ private:
             do {
                 const auto same =
                     std::ranges::equal_range(originals, next->first, {}, &ConsumedRecord::offset);
+                CO_TRY(const bool is_skipped, is_aborted(source, same));
+                aborted_ += is_skipped ? 1 : 0;
+                if (is_skipped) continue;
                 auto record = recover_record(next->second, same.empty() ? nullptr : &same.front());
                 counts.missing += record ? 0 : 1;
                 if (record) records.push_back(*std::move(record));
@@ -230,6 +248,7 @@ private:
         co_return Status();
     }
 
+    int64_t aborted_ = 0;
     client::Producer* producer_ = nullptr;
     std::map<std::string, Counts> counts_;
 };
