@@ -14,6 +14,7 @@
 #include "base/settings/startup.h"
 #include "config/storage_settings.h"
 #include "contracts/node_view.h"
+#include "node/directories/full_directories.h"
 #include "node/features.h"
 #include "node/listeners/admin_port.h"
 #include "node/listeners/broker_listeners.h"
@@ -118,6 +119,11 @@ public:
 
     Task<Status> start() override {
         const Status started = co_await start_parts();
+        if (!started && started.error().code == ErrorCode::no_space) {
+            log_.write(LogLevel::error, "waiting for disk space: " + started.error().detail);
+            co_await on_control(node::restart_when_space_is_freed(
+                node_->lifecycle(), node::LogDirectories::configured_paths(facts_.settings)));
+        }
         if (!started) CO_TRY_STATUS(co_await on_control(node_status()));
         co_return started;
     }

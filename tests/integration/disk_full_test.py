@@ -2,12 +2,14 @@
 """A real broker on a file system that fills up: it rejects writes, reads, deletes, and writes again by itself."""
 import contextlib
 import os
+import re
 import subprocess
 import tempfile
 import time
 import unittest
 
 from harness import Broker, cli, run
+from local_cluster import wait_until
 from wire import Wire, batch
 
 KAFKA_STORAGE_ERROR = 56
@@ -137,6 +139,29 @@ class DiskFull(unittest.TestCase):
             broker.start()
             self.expect_all(broker, "t")
             broker.stop()
+
+    def test_a_directory_that_is_full_at_startup_is_used_once_it_has_space(self):
+        for how, is_only in (("kill", False), ("stop", False), ("kill", True), ("stop", True)):
+            with self.subTest(how=how, is_only=is_only), small_disk() as small, tempfile.TemporaryDirectory() as large:
+                self.acknowledged = {}
+                directories = f"{small}/data" if is_only else f"{large},{small}/data"
+                with Broker(*SETTINGS, f"log.dirs={directories}") as broker:
+                    for topic in "ab":
+                        cli(broker, "topic", "create", topic, "--partitions", "1")
+                        for number in range(20):
+                            self.assertIsNone(self.write(broker, topic, number, 5000))
+                    getattr(broker, how)()
+                    self.take_all(f"{small}/thief")
+                    broker.lines.clear()
+                    broker.spawn()
+                    wait_until(lambda: re.search("is ready|waiting for|No space", "".join(broker.lines)))
+                    if not is_only:
+                        broker.wait_for_log("is ready")
+                    os.unlink(f"{small}/thief")
+                    for topic in "ab":
+                        wait_until(lambda: cli(broker, "produce", topic, stdin=b"x", check=False).returncode == 0)
+                        self.expect_all(broker, topic)
+                    broker.stop()
 
     def take_all(self, thief):
         with open(thief, "wb", buffering=0) as file, contextlib.suppress(OSError):

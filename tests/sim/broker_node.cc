@@ -96,7 +96,6 @@ BrokerNode::BrokerNode(ClusterWorld& cluster, int32_t id_given, std::string host
       cluster_(cluster) {}
 
 void BrokerNode::start() {
-    needs_restart = false;
     const auto shards = static_cast<uint32_t>(cluster_.random.between(1, 4));
     process.start(
         [this](Process& now) { return std::make_unique<BrokerProgram>(cluster_, now, *this); },
@@ -129,7 +128,6 @@ bool BrokerNode::begin_stop() {
 
 void BrokerNode::write(LogLevel level, std::string_view line) {
     cluster_.world.trace(hash_of(line));
-    needs_restart = needs_restart || line.contains("free some space and restart this node");
     for (const RareBranch& branch : kRareBranches) {
         if (branch.logged.empty() || !line.contains(branch.logged)) continue;
         cluster_.rare_branches.insert(branch.name);

@@ -41,8 +41,6 @@ public:
     Process& process;
     bool has_served = false;                    ///< in any of its lives
     std::vector<std::string> lost_directories;  ///< by directory.id
-    /// It started without a directory whose disk was full, and has logged that it needs space and a restart.
-    bool needs_restart = false;
 
 private:
     ClusterWorld& cluster_;

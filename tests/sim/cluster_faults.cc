@@ -381,7 +381,7 @@ void ClusterFaults::end_all() {
         const bool was_hurt = node->machine.disk().faults.sync_error != 0;
         node->machine.disk().faults = {};
         node->machine.disk().set_capacity(kEnoughSpace);
-        if (was_hurt || node->needs_restart) node->process.kill();
+        if (was_hurt) node->process.kill();
         revive(*node);
     }
 }

@@ -86,7 +86,7 @@ Status LogDirectories::note_offline(storage::ServedDirectory directory, const Er
     if (!is_of_disk || has_metadata || is_last) return std::unexpected(why);
     directory.failure = why;
     if (why.code == ErrorCode::no_space) {
-        directory.failure->detail += "; the disk is only full: free some space and restart this node";
+        directory.failure->detail += "; the disk is only full, and comes online when it has space";
     }
     offline_.push_back(std::move(directory));
     return {};
@@ -150,6 +150,10 @@ Task<Status> LogDirectories::make_parents(std::string path) {
                        fmt::format("cannot create directory {}: {}", parent, made.error().detail));
     }
     co_return co_await ports_.files.sync_directory(storage::parent_path(parent));
+}
+
+std::vector<std::string> LogDirectories::configured_paths(const Settings& settings) {
+    return paths_of(settings);
 }
 
 bool LogDirectories::are_new() const {

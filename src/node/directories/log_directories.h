@@ -30,6 +30,8 @@ public:
     [[nodiscard]] static std::vector<raft::VoterEndpoint> voter_endpoints(
         const broker::NodeFacts& facts);
 
+    [[nodiscard]] static std::vector<std::string> configured_paths(const Settings& settings);
+
     /// None of them belongs to a cluster yet.
     [[nodiscard]] bool are_new() const;
     /// cluster.id: of a cluster that is founded; one that is there keeps its own, as under Kafka's images.

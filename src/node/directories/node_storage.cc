@@ -9,6 +9,7 @@
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
+#include "node/directories/full_directories.h"
 #include "node/lifecycle/run_on.h"
 #include "node/quorum/cluster_search.h"
 #include "node/quorum/quorum_member.h"
@@ -124,6 +125,10 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
         CO_TRY_STATUS(co_await std::move(opening));
     }
     stores_open_ = true;
+    for (const storage::ServedDirectory& one : served) {
+        if (one.failure && one.failure->code == ErrorCode::no_space)
+            lifecycle_.runtime().spawn(restart_when_space_is_freed(lifecycle_, {one.path}));
+    }
     co_return Status();
 }
 

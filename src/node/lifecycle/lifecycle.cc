@@ -9,7 +9,11 @@ namespace ottla::node {
 
 void Lifecycle::fail_with(Error why) {
     if (failure_) return;
-    log_.write(LogLevel::error, fmt::format("this node cannot continue: {}", why.detail));
+    if (why.code == ErrorCode::rebootstrap_required) {
+        log_.write(LogLevel::warning, fmt::format("this node restarts itself: {}", why.detail));
+    } else {
+        log_.write(LogLevel::error, fmt::format("this node cannot continue: {}", why.detail));
+    }
     failure_ = std::move(why);
     retries_.end();  // A start that is under way ends too.
     interrupted_.notify_all();
