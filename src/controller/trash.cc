@@ -286,6 +286,7 @@ void record_deletions(const Controller& controller,
     for (const Uuid& id : std::set(request.ottla_purge.begin(), request.ottla_purge.end())) {
         auto& result = decision.response.responses.emplace_back();
         result.topic_id = id;
+        if (const auto deleted = TrashEntry(image, id).deleted()) result.name = deleted->name;
         if (request.ottla_purge.size() > kMaxRecordsPerRequest) {
             result.error_code = wire_code(ErrorCode::policy_violation);
             result.error_message = "Too many topics for a single request.";

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 from disk_full_test import small_disk
 from harness import OTTLA, Broker, cli
@@ -80,6 +81,8 @@ class OneNode(Case):
             node.restart(how)
             self.expect(node, wanted)
         self.assertEqual(ask(node, "topic", "describe", "orders")[0]["settings"], {"retention.ms": "987654321"})
+        described = cli(node, "config", "describe", "broker", "1", "--all").stdout.decode()
+        self.assertRegex(described, "ottla.trash.retention.ms +86400000 ")
         self.assertEqual(folders(node), [])
 
     def test_one_of_several_deletions_comes_back_under_another_name(self):
@@ -142,25 +145,47 @@ class OneNode(Case):
         self.assertRegex(audit.read_text(), '"allowed".*"ALTER".*"undelete orders .* as orders"')
         self.assertRegex(audit.read_text(), '"denied".*"ALTER".*"purge orders')
 
+    def on_small_disk(self):
+        self.enterContext(mock.patch("disk_full_test.SIZE", 512 << 20))
+        return self.enterContext(Broker("ottla.shards=1", directory=self.enterContext(small_disk())))
+
     def test_the_oldest_topic_gives_way_before_a_write_fails(self):
-        node = self.enterContext(Broker("ottla.shards=1", directory=self.enterContext(small_disk())))
+        node = self.on_small_disk()
         wire = self.enterContext(contextlib.closing(Wire(node.port)))
+        large = batch([b"x" * 200_000], timestamp=int(time.time() * 1000))
 
         def write(topic):
-            self.assertEqual(wire.produce(topic, batch([b"x" * 200_000], timestamp=int(time.time() * 1000)))[0], 0)
+            self.assertEqual(wire.produce(topic, large)[0], 0)
 
         for topic in ("older", "newer"):
             create(node, topic, [])
-            for _ in range(40):
+            for _ in range(400):
                 write(topic)
             delete(node, topic)
-        self.assertEqual(trash(node, "complete"), [(True,), (True,)])
+        self.assertEqual(trash(node, "complete", "bytes"), [(True, 400 * len(large))] * 2)
         create(node, "live", [])
-        while len(folders(node)) == 2:
-            write("live")
+        while trash(node, "complete") == [(True,), (True,)]:
+            for _ in range(30):
+                write("live")
         self.assertEqual(trash(node, "topic", "complete"), [("newer", True), ("older", False)])
         self.assertNotIn("full", warnings(node))
         self.refused(node, "topic undelete older", "--accept-loss")
+        for _ in range(900):
+            write("live")
+        wait_until(lambda: not folders(node))
+
+    def test_a_start_on_a_full_disk_takes_space_from_the_trash(self):
+        node = self.on_small_disk()
+        create(node, "orders", [])
+        produce(node, "orders", LINES * 60)
+        delete(node)
+        self.assertEqual(trash(node, "complete"), [(True,)])
+        node.stop()
+        with open(os.path.join(node.directory, "other"), "wb", buffering=0) as file, contextlib.suppress(OSError):
+            while True:
+                file.write(b"x" * 65536)
+        node.start()
+        self.assertEqual(len(fill(node)), len(LINES))
 
 
 class ThreeNodes(Case):
@@ -263,6 +288,7 @@ class OldMetadata(Case):
         self.node.restart("kill")
         self.assertEqual(trash(self.node, "state", "complete"), [("unexplained", True)] * 3)
         self.assertIn("5 log(s) were set aside", warnings(self.node))
+        wait_until(lambda: "does not explain the remote segments of topic events" in "".join(self.node.lines))
         manual(self.node, "topic undelete orders --as orders-found")
         self.expect(self.node, wanted, "orders-found")
         for topic, lines in (("events", LINES), ("last", ["only in the journal"])):

@@ -102,6 +102,9 @@ std::vector<Synonym> broker_setting_synonyms(const Context& context, std::string
         if (row == nullptr || !row->default_value) continue;
         synonyms.push_back({std::string(each), std::string(*row->default_value), kFromDefault});
     }
+    // The metadata can supply a default, as it does for ottla.trash.retention.ms.
+    if (synonyms.empty() && effective.settings().is_set(name))
+        synonyms.push_back({std::string(name), effective.settings().find(name), kFromDefault});
     synonyms.erase(synonyms.begin(), std::ranges::find(synonyms, name, &Synonym::name));
     return synonyms;
 }

@@ -40,14 +40,11 @@ Uuid derived_id(const Uuid& id, std::string_view topic) {
     return make_uuid(hash, broker::mix(hash));
 }
 
-/// It leaves a margin above the health warning (health/node.cc) and the balancer's limit.
-int64_t min_free_bytes(const Settings& settings, bool has_other_brokers, int64_t size) {
-    int64_t percent = 15;
-    if (has_other_brokers && settings.text(setting::kOttlaBalancerMode) == "full")
-        percent = std::max(percent, 105 - settings.number(setting::kOttlaBalancerDiskMaxPercent));
+/// It leaves a margin above the health warning (health/node.cc).
+int64_t min_free_bytes(const Settings& settings, int64_t size) {
     int64_t reserve = std::min(settings.number(setting::kOttlaDiskReserveBytes), size);
     if (reserve < 0) reserve = std::min<int64_t>(size / 8, 256LL << 20U);
-    return std::max(size / 100 * percent, 3 * reserve);
+    return std::max(size / 100 * 12, 3 * reserve);
 }
 
 }  // namespace
@@ -320,19 +317,24 @@ Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {
 }
 
 Task<int64_t> Trash::headroom(std::string log_dir) {
-    Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
+    const Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
     if (!space || space->size == 0) co_return INT64_MAX;
-    if (const ProcessStats* const stats = process_stats(runtime_)) {
-        auto measure = [&] { return stats->reserved_disk_bytes(log_dir); };
-        const uint64_t reserved = co_await run_on_worker(runtime_, measure);
-        space->size -= std::min(space->size, reserved);
-    }
     const auto bounded = [](uint64_t bytes) {
         return static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 4));
     };
-    co_return bounded(space->free) - min_free_bytes(services_.metadata.settings(),
-                                                    image_->brokers.size() > 1,
-                                                    bounded(space->size));
+    const Settings& settings = services_.metadata.settings();
+    const int64_t left = bounded(space->free) - min_free_bytes(settings, bounded(space->size));
+    if (image_->brokers.size() < 2 || settings.text(setting::kOttlaBalancerMode) != "full")
+        co_return left;
+    const int64_t percent = 105 - settings.number(setting::kOttlaBalancerDiskMaxPercent);
+    // The balancer leaves out the blocks that the file system reserves.
+    uint64_t size = space->size;
+    if (const ProcessStats* const stats = process_stats(runtime_)) {
+        auto measure = [&] { return stats->reserved_disk_bytes(log_dir); };
+        const uint64_t reserved = co_await run_on_worker(runtime_, measure);
+        size -= std::min(size, reserved);
+    }
+    co_return std::min(left, bounded(space->free) - (bounded(size) / 100 * percent));
 }
 
 Task<> Trash::make_space(std::string log_dir) {

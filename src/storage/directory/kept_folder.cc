@@ -104,6 +104,16 @@ Task<Status> write_manifest(LogInstance& log, KeptLog kept) {
     co_return written;
 }
 
+Task<Status> trim_kept_log(LogInstance& log, KeptLog kept) {
+    const Segment& last = *log.state().segments().back();
+    const std::string path = join_path(kept_path(kept), offset_file_name(last.base(), kLogSuffix));
+    CO_TRY(const FileStatus status, co_await log.directory().files().status(path));
+    if (status.size <= last.size()) co_return Status();
+    CO_TRY(const auto file, co_await log.directory().files().open(path, {.write = true}));
+    CO_TRY_STATUS(co_await file->truncate(last.size()));
+    co_return Status();
+}
+
 Task<Result<std::optional<std::string>>> find_kept_name(FileSystem& files,
                                                         std::string path,
                                                         uint64_t instance) {

@@ -26,6 +26,8 @@ std::optional<KeptLog> parse_kept_folder(const std::string& log_dir, std::string
 
 /// Flushes a log that takes no more appends, and writes its manifest. The next checkpoint syncs both.
 Task<Status> write_manifest(LogInstance& log, KeptLog kept);
+/// After the rename: frees the space that was preallocated behind its records.
+Task<Status> trim_kept_log(LogInstance& log, KeptLog kept);
 /// For the replay of an `erase` entry: the name for the folder, if that instance was being set aside.
 Task<Result<std::optional<std::string>>> find_kept_name(FileSystem& files,
                                                         std::string path,

@@ -286,7 +286,11 @@ Task<Result<std::optional<std::string>>> StoreParts::erase(LogInstance& log,
         kept->log_dir = log.directory().path();
         const Status ready = co_await prepare_to_keep(log, *kept);
         CO_TRY_STATUS(log.state().usable());
-        if (ready) co_return co_await erase_log(log, kept_folder_name(*kept));
+        if (ready) {
+            CO_TRY_STATUS(co_await erase_log(log, kept_folder_name(*kept)));
+            (void)co_await trim_kept_log(log, *kept);
+            co_return std::nullopt;
+        }
         if (kept->reason == KeepReason::deleted) {
             // A replay must not take the unsynced folder for a kept one.
             const Status revoked =
