@@ -6,6 +6,7 @@
 #include "raft/history_file.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/directory_sums.h"
+#include "storage/directory/kept_folder.h"
 #include "storage/directory/meta_properties.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/move/move_count.h"
@@ -90,6 +91,7 @@ void leader_epochs(std::string_view text) {
 
 void fuzz_directory_files(std::span<const std::byte> input) {
     if (input.empty()) return;
+    (void)storage::parse_kept_folder("/logs", as_text(input));
     constexpr auto kFiles = std::to_array<void (*)(std::string_view)>(
         {meta_properties, partition_metadata, offset_checkpoint, directory_sums, move_count,
          quorum_state, leader_epochs});

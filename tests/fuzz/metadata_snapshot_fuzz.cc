@@ -3,6 +3,7 @@
 // is replayed into an image, as a start does; an image that stands is told again by its own records.
 #include "base/endian.h"
 #include "metadata/delta.h"
+#include "metadata/trash.h"
 #include "raft/snapshot.h"
 #include "records/batch.h"
 #include "tests/fuzz/fuzzers.h"
@@ -27,9 +28,22 @@ metadata::ImagePtr finish(const metadata::MetadataDelta& delta) {
     return delta.finish(Offset{1}, LeaderEpoch{1}, WallTime{1});
 }
 
+void read_trash_entry(std::string_view text) {
+    metadata::MetadataImage image;
+    const metadata::ConfigValues values{{"replicas.0", std::string(text)},
+                                        {"topic", std::string(text)}};
+    image.configs = image.configs.with(
+        {metadata::ResourceType::topic, metadata::TrashEntry::resource_name({})},
+        std::make_shared<const metadata::ConfigValues>(values));
+    const metadata::TrashEntry entry(image, {});
+    CHECK(entry.partitions().size() <= metadata::kMaxTrashPartitions, "an entry is bounded");
+    CHECK(entry.expires_at(Settings()) >= WallTime{0}, "its expiry does not overflow");
+}
+
 }  // namespace
 
 void fuzz_metadata_snapshot(std::span<const std::byte> input) {
+    read_trash_entry(as_text(input));
     (void)raft::parse_snapshot(Buffer::copy_of(input));
     const auto snapshot = raft::parse_snapshot(Buffer::copy_of(with_right_checksums(input)));
     if (!snapshot) return;

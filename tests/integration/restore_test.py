@@ -235,6 +235,7 @@ class Restore(unittest.TestCase):
         cli(node, "config", "alter", "topic", "table", "--set", "min.compaction.lag.ms=0")
         cli(node, "config", "alter", "topic", "expiring", "--set", "retention.ms=1")
         cli(node, "topic", "delete", "deleted")
+        cli(node, "topic", "purge", "deleted")
         wait_until(
             lambda: run("find", self.store, "-name", "*.part", "-o", "-name", "*.log", check=False).stdout == b""
         )

@@ -116,6 +116,7 @@ class Faults(OnS3):
         orphans(cluster.nodes[0], "--older-than", "now")
         self.assert_has(cluster, ledger.committed)
         cli(cluster, "topic", "delete", "t")
+        cli(cluster, "topic", "purge", "t")
         wait_until(lambda: not S3.keys(f"{self.prefix}/t-"))
         self.assertTrue(all(self.proxy.counts[fault] for fault in PASSING_FAULTS))
 
@@ -219,6 +220,7 @@ class Access(OnS3):
         self.assertTrue(consume(node, "t") == LINES)
         self.assertTrue(S3.keys("a b&ü+/c-t-"))
         cli(node, "topic", "delete", "t")
+        cli(node, "topic", "purge", "t")
         wait_until(lambda: not S3.keys("a b&ü+/c-t-"))
         self.assertLess(proxy.counts["connections"], proxy.counts["requests"] / 2)
 

@@ -8,3 +8,4 @@ set_source_files_properties(controller_scenario_test.cc TARGET_DIRECTORY ottla_u
     COMPILE_DEFINITIONS OTTLA_CONTROLLER_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/unit/scenarios/controller")
 ottla_tests(balancer_test.cc)
 ottla_tests(placement_test.cc)
+ottla_tests(trash_test.cc)

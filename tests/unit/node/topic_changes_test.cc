@@ -112,7 +112,7 @@ TEST_F(TopicChangesTest, AStartBehindAKillFinishesTheDeletionsBeforeIt) {
     EXPECT_TRUE(read(*raw, slow[0]).empty());
     EXPECT_EQ(write(*raw, slow[0], "new"), 0);
     EXPECT_FALSE(server_machine_.disk().exists(fmt::format("/two/{}-0", slow[1])));
-    EXPECT_FALSE(says("does not belong to any topic"));
+    EXPECT_FALSE(says("does not explain"));
     EXPECT_TRUE(log_.errors.empty()) << log_.errors.front();
     stop();
     ASSERT_TRUE(start());
@@ -145,7 +145,7 @@ TEST_F(TopicChangesTest, AKillAtAnyEventOfADeletionLeavesNothingOfTheTopic) {
             ++deleted;
             EXPECT_FALSE(server_machine_.disk().exists("/data/t-0")) << events;
         }
-        EXPECT_FALSE(says("does not belong to any topic")) << events;
+        EXPECT_FALSE(says("does not explain")) << events;
         EXPECT_TRUE(log_.errors.empty()) << events << ": " << log_.errors.front();
         if (HasFailure()) break;
     }

@@ -113,6 +113,8 @@ constexpr Change kChanges[] = {
 /// Obeyed by what a single shard does not have: the rates of replicas (ReplicationRates tests), the controller's
 /// elections (tests/unit/controller).
 constexpr std::string_view kObeyedElsewhere[] = {
+    "log.segment.delete.delay.ms",
+    "ottla.trash.retention.ms",
     // tests/integration/listeners_test.py and placement_test.py
     "cordoned.log.dirs",
     "listener.security.protocol.map",

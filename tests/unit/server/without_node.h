@@ -12,6 +12,9 @@ public:
     [[nodiscard]] health::Phase phase() const override { return health::Phase::starting; }
     [[nodiscard]] Task<health::NodeState> state() const override { co_return health::NodeState(); }
     [[nodiscard]] broker::Protections protections() const override { return {}; }
+    [[nodiscard]] Task<broker::TrashListing> trash(Uuid /*held*/) const override {
+        co_return broker::TrashListing();
+    }
 };
 
 inline Features add_features_without_node(broker::Shard& shard) {

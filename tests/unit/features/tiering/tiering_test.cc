@@ -212,11 +212,13 @@ TEST_F(TieredCluster, RetentionAndSwitchingOffDeleteObjects) {
     EXPECT_EQ(values_of(fetch(3).records), Values{"d"});
 }
 
-TEST_F(TieredCluster, ADeletedTopicLosesItsObjectsAlthoughAllNodesCrash) {
+TEST_F(TieredCluster, ADeletedTopicLosesItsObjectsAtItsPurgeAlthoughAllNodesCrash) {
+    const protocol::DeleteTopicsRequest deletion{.topics = {{"t", {}}}};
+    const Uuid topic_id = ask_node(kObserver, 6, deletion).responses.at(0).topic_id;
+    world_.run_for(60s);
     bucket_.faults.refused = 1'000'000;
-    protocol::DeleteTopicsRequest request;
-    request.topic_names = {"t"};
-    ASSERT_EQ(ask_node(kObserver, 5, request).responses.at(0).error_code, 0);
+    const protocol::DeleteTopicsRequest purge{.ottla_purge = {topic_id}};
+    ASSERT_EQ(ask_node(kObserver, 6, purge).responses.at(0).error_code, 0);
     for (int32_t id = 1; id <= kObserver; ++id) process(id).kill();
     bucket_.faults = {};
     for (int32_t id = 1; id <= kObserver; ++id) boot(id);
