@@ -178,6 +178,18 @@ Status QuorumRecovery::check_loss() const {
                                     one.path, one.damage));
         }
     }
+    // No gap separates the leader epochs of two branches of one history, so replication would not
+    // notice that their records differ.
+    const raft::MetadataCopy& own = copies_.front().copy;
+    const raft::MetadataCopy& other = chosen().copy;
+    if (node_.is_broker && own.committed && lacks_committed(other, own) &&
+        lacks_committed(own, other) &&
+        own.quorum.lineage.latest_recovery() == other.quorum.lineage.latest_recovery()) {
+        return fail(ErrorCode::policy_violation,
+                    "this broker has run under another quorum than that of the chosen copy, so its "
+                    "replicas may have other records at the same offsets: move its log directories "
+                    "away, and repeat the command. It then copies its replicas from the others");
+    }
     return {};
 }
 

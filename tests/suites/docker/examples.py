@@ -127,6 +127,26 @@ class Tiered(unittest.TestCase):
         self.assertEqual(ottla("consume", "t", "--to-end").stdout, "a\n")
 
 
+class LostQuorum(unittest.TestCase):
+    def test_the_quorum_is_recovered_after_the_loss_of_two_volumes(self):
+        project = Project("lost", ROOT / "docker/compose.yaml")
+        self.addCleanup(project, "down", "-v")
+        project("up", "-d", "--no-build")
+        wait_healthy(*project.containers().values())
+        ottla("topic", "create", "t")
+        ottla("produce", "t", stdin="a\n")
+        lost = [project.containers()[node] for node in NODES[1:]]
+        volumes = [mount["Name"] for name in lost for mount in inspect(name)["Mounts"]]
+        run("docker", "rm", "--force", *lost)
+        run("docker", "volume", "rm", *volumes)
+        project("stop")
+        for node in NODES:
+            project("run", "--rm", "-T", node, "ottla", "quorum", "recover", "--execute")
+        project("up", "-d", "--no-build")
+        wait_healthy(*project.containers().values())
+        self.assertEqual(ottla("consume", "t", "--to-end").stdout, "a\n")
+
+
 class Secure(unittest.TestCase):
     def test_it_serves_its_user_and_nobody_else(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "docker/secure")

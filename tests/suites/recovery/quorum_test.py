@@ -199,6 +199,29 @@ class ControllersHaveStartedFromOldDisks(QuorumCase):
     def test_three_controllers(self) -> None:
         self.restore_old_disks(DEDICATED)
 
+    def test_two_combined_nodes_that_have_served_clients_get_empty_disks(self) -> None:
+        self.found(COMBINED)
+        self.fill("orders")
+        self.stop_all()
+        *restored, intact = self.nodes
+        copies = [node.copy_disk() for node in restored]
+        self.start_all()
+        self.write("orders")
+        self.stop_all()
+        for node, copy in zip(restored, copies, strict=True):
+            node.replace_disk(copy)
+            node.start()
+        self.wait(lambda: all(map(Node.is_ready, restored)))
+        self.ottla("produce", "orders", stdin="given up\n")
+        self.stop_all(signal.SIGTERM)
+        (words,) = manual.commands("Controllers have started from old disks", COPY=intact.data)
+        for node in restored:
+            self.assertIn("move its log directories away", node.run(*words, code=1).stderr)
+            node.replace_disk()
+        for node in self.nodes:
+            node.run(*words)
+        self.expect_recovered()
+
     def test_a_sole_controller(self) -> None:
         self.restore_old_disks(["controller", "broker"])
 

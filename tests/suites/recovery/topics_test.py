@@ -37,6 +37,16 @@ class Topics(QuorumCase):
         self.records = {"orders": self.records["orders"][:50], "orders-found": self.records["orders"]}
         self.expect_recovered()
 
+    def test_a_lost_deletion_is_undone(self) -> None:
+        self.found(DEDICATED)
+        self.fill("orders")
+        survivor = self.leader()
+        survivor.stop()
+        self.ottla("topic", "delete", "orders")
+        self.start_with_overrides(survivor)
+        self.wait(lambda: all("restarts to join" in node.log() for node in self.brokers))
+        self.expect_recovered()
+
     def test_a_broker_that_missed_a_deletion_and_a_recovery_cleans_up(self) -> None:
         settings = {"ottla.trash.retention.ms": 0, "metadata.log.max.record.bytes.between.snapshots": 200}
         self.found(DEDICATED, settings=settings)
