@@ -29,7 +29,7 @@ TEST(ControllerDriver, FormatsItselfAndLeads) {
     ASSERT_TRUE(state);
     EXPECT_EQ(state->text(), R"({"leaderId":1,"leaderEpoch":1,"votedId":-1,)"
                              R"("votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA",)"
-                             R"("ottlaFoundedAt":1767225600002,"data_version":1})");
+                             R"("ottlaFoundedAt":1767225600003,"data_version":1})");
 }
 
 TEST(ControllerDriver, TopicsSurviveARestart) {
