@@ -259,7 +259,9 @@ class OldMetadata(Case):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.store, self.metadata = self.scratch / "store", self.scratch / "metadata"
         self.store.mkdir()
-        self.node = self.enterContext(Broker(f"metadata.log.dir={self.metadata}", f"ottla.remote.storage={self.store}", *FAST))
+        self.node = self.enterContext(
+            Broker(f"metadata.log.dir={self.metadata}", f"ottla.remote.storage={self.store}", *FAST)
+        )
         wait_until(lambda: ask(self.node, "topic", "list"))
 
     def save(self):
