@@ -75,6 +75,7 @@ THIRD_PARTY = {
     "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/unit/records/"),
     "zlib.h": ("src/records/codec", "tests/unit/records/"),
     "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers",
+             "src/schemas/protobuf/encoder",
              "src/schemas/json/patterns.cc"),
     "xxhash.h": ("src/features/groups/cluster_facts", "tests/sim/random.cc"),
     "gtest/": ("tests/",),

@@ -174,7 +174,7 @@ TEST_F(DescribeConfigsTest, SynonymsInHoursAreKafkas) {
 TEST_F(DescribeConfigsTest, ABrokerDescribesItselfOnly) {
     const auto own = ask(4, about(4, "1"));
     EXPECT_EQ(own.results.at(0).error_code, 0);
-    EXPECT_EQ(own.results.at(0).configs.size(), broker_settings().size());
+    EXPECT_EQ(own.results.at(0).configs.size(), broker_settings().size() - 3);  // unset throttles
     EXPECT_TRUE(find(own, "node.id").read_only);
     EXPECT_EQ(ask(4, about(4, "2")).results.at(0).error_code, 42);
 }
