@@ -71,8 +71,12 @@ void Trash::add(const storage::KeptLog& log) {
 
 void Trash::follow(metadata::ImagePtr image, bool may_have_changed) {
     const bool is_first = std::exchange(image_, std::move(image)) == nullptr;
-    if (is_first) background_.spawn(run());
-    if (!may_have_changed || entries_.empty()) return;
+    if (is_first) {
+        // The first check waits, so that it does not delay the start.
+        next_check_ = runtime_.now() + std::chrono::seconds(1);
+        background_.spawn(run());
+    }
+    if (is_first || !may_have_changed || entries_.empty()) return;
     is_check_due_ = true;
     changed_.notify_all();
 }
@@ -268,8 +272,8 @@ Task<> Trash::run() {
     constexpr Duration kMinInterval = std::chrono::milliseconds(10);
     while (!background_.is_stopped()) {
         std::erase_if(held_, [this](const auto& one) { return one.second <= runtime_.now(); });
-        if (std::exchange(is_check_due_, false) || next_retry_ <= runtime_.now()) {
-            next_retry_ = kNever;
+        if (std::exchange(is_check_due_, false) || next_check_ <= runtime_.now()) {
+            next_check_ = kNever;
             std::vector<Key> keys = co_await keys_of({});
             co_await remove_all(std::move(keys), /*needs_space=*/false);
         }
@@ -282,7 +286,8 @@ Task<> Trash::run() {
             const Duration until_pressed = std::chrono::milliseconds(left / kMaxBytesPerMs);
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
-        const Instant next = entries_.empty() ? kNever : runtime_.now() + interval;
+        const Instant next =
+            entries_.empty() ? kNever : std::min(next_check_, runtime_.now() + interval);
         if (!is_check_due_) (void)co_await background_.wait(changed_, next);
         // A check takes longer in a larger trash, so changes are collected for longer.
         const auto pause = std::chrono::microseconds(is_check_due_ ? 20 * entries_.size() : 0);
@@ -304,7 +309,7 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     const Status removed = co_await storage::remove_kept_log(services_.ports.files, log);
     found = entries_.find(key);
     if (removed && found != entries_.end() && found->second.is_being_removed) entries_.erase(found);
-    if (!removed && std::exchange(next_retry_, runtime_.now() + kRemovalRetryInterval) == kNever) {
+    if (!removed && std::exchange(next_check_, runtime_.now() + kRemovalRetryInterval) == kNever) {
         log_.write(LogLevel::warning, fmt::format("trash: failed to remove {}, will retry: {}",
                                                   storage::kept_path(log), removed.error().detail));
     }
@@ -339,6 +344,8 @@ Task<int64_t> Trash::headroom(std::string log_dir) {
 
 Task<> Trash::make_space(std::string log_dir) {
     const std::vector<Key> keys = co_await keys_of({});
+    // What has left the trash anyway goes first.
+    co_await remove_all(keys, /*needs_space=*/false);
     std::map<std::tuple<WallTime, std::string, Uuid>, std::vector<Key>> oldest_first;
     TimeSlice slice(runtime_);
     for (const Key& key : keys) {
@@ -352,14 +359,14 @@ Task<> Trash::make_space(std::string log_dir) {
             oldest_first[{topic->deleted_at, topic->name, id}].push_back(key);
     }
     for (auto& [topic, logs] : oldest_first) {
+        const int64_t left = co_await headroom(log_dir);
+        if (left >= 0 || background_.is_stopped()) break;
         log_.write(
             LogLevel::warning,
             fmt::format(
                 "trash: {} is short of space: removing {} log(s) of the deleted topic {} early",
                 log_dir, logs.size(), std::get<std::string>(topic)));
         co_await remove_all(std::move(logs), /*needs_space=*/true);
-        const int64_t left = co_await headroom(log_dir);
-        if (left >= 0 || background_.is_stopped()) break;
     }
 }
 

@@ -97,8 +97,8 @@ private:
     /// Topics that are being undeleted, and until when.
     std::map<Uuid, Instant> held_;
     /// A log may have become removable.
-    bool is_check_due_ = true;
-    Instant next_retry_ = kNever;
+    bool is_check_due_ = false;
+    Instant next_check_ = kNever;
     Event changed_;
     Background background_;
 };

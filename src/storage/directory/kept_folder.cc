@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 #include <utility>
 
@@ -80,9 +79,11 @@ std::optional<KeptLog> parse_kept_folder(const std::string& log_dir, std::string
     const std::string_view digits = folder.substr(folder.rfind('.') + 1);
     // These come from deleted_directory_name.
     if (digits.starts_with("0000000000000000")) return std::nullopt;
-    for (size_t i = 0; i < log.topic_id.bytes.size(); ++i)
-        std::from_chars(&digits[2 * i], &digits[(2 * i) + 2], log.topic_id.bytes[i], 16);
-    if (kept_folder_name(log) != folder) return std::nullopt;
+    for (size_t i = 0; i < 2 * log.topic_id.bytes.size(); ++i) {
+        const size_t value = std::string_view("0123456789abcdef").find(digits[i]);
+        if (value == std::string_view::npos) return std::nullopt;
+        log.topic_id.bytes[i / 2] |= static_cast<uint8_t>(i % 2 == 0 ? value << 4U : value);
+    }
     return log;
 }
 
