@@ -69,6 +69,8 @@ Task<Status> move_files(FileSystem& files, std::string from, std::string to) {
         if (entry.is_directory || entry.name == kRebuildMarker) continue;
         CO_TRY_STATUS(
             co_await files.rename(join_path(from, entry.name), join_path(to, entry.name)));
+        // A power cut may have left the file under both names, and then rename does nothing.
+        CO_TRY_STATUS(co_await storage::remove_file(files, join_path(from, entry.name)));
     }
     CO_TRY_STATUS(co_await files.sync_directory(to));
     co_return co_await files.sync_directory(from);
