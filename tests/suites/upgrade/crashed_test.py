@@ -66,6 +66,7 @@ class AfterACrash(unittest.TestCase):
             broker.start()
             self.assertEqual(stored(broker), sent)
 
+    @unittest.skipIf(old_release.RELEASE == "0.3.0", "it reads every journal format that this version writes")
     def test_the_old_version_refuses_the_new_journal_and_changes_nothing(self):
         broker = EitherVersion()
         if old_release.RELEASE != "0.1.0":
