@@ -160,6 +160,8 @@ class DiskFull(unittest.TestCase):
                     os.unlink(f"{small}/thief")
                     for topic in "ab":
                         wait_until(lambda: cli(broker, "produce", topic, stdin=b"x", check=False).returncode == 0)
+                    # Only now, because kcat ends when the node's restart closes its only connection.
+                    for topic in "ab":
                         self.expect_all(broker, topic)
                     broker.stop()
 
