@@ -35,7 +35,7 @@ BLOCK = {"points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 
 # The counts of --fixed, which every CI run has.
 FIXED = {"echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50, "transactions": 50,
          "transaction-points": 1, "overload": 6, "fencing": 20, "quorum": 60, "quorum-groups": 25,
-         "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10,
+         "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10, "quorum-trash": 10,
          "quorum-balancer": 5, "quorum-expiry": 15, "quorum-tiering": 15, "quorum-registry": 10, "recovery": 10}
 # These have no cluster, so their simulated time does not count for --hours.
 WITHOUT_CLUSTER = {"echo", "storage", "damage", "points"}

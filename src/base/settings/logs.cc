@@ -176,7 +176,8 @@ constexpr Setting kLogsRows[] = {
     {kOttlaScrubIntervalMs, int64, "604800000", "1000..", kStatic,
      "The interval between the starts of two scrubs of all closed segments."},
     {kOttlaTrashRetentionMs, int64, kUnset, "0..", kDynamic,
-     "How long a deleted topic can be undeleted; 0 turns the trash off and empties it. Unset, it is "
+     "How long a deleted topic can be undeleted; 0 turns the trash off and empties it. Unset, it "
+     "is "
      "24 hours in a cluster that was created with the trash, and otherwise the topic's "
      "file.delete.delay.ms. The active controller's value counts."},
 };

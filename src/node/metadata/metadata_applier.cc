@@ -44,9 +44,8 @@ MetadataApplier::MetadataApplier(Lifecycle& lifecycle,
 /// The node keeps its place in the quorum meanwhile, which the election of other leaders may need.
 Task<Status> MetadataApplier::wait_for_lost_logs(bool may_rebuild) {
     while (true) {
-        CO_TRY(std::string awaited,
-               partitions_.placement().check_lost_logs(*quorum_.image(), partitions_.inventory(),
-                                                       may_rebuild));
+        CO_TRY(std::string awaited, partitions_.placement().check_lost_logs(
+                                        *quorum_.image(), partitions_.inventory(), may_rebuild));
         awaits_rebuild_ = !awaited.empty();
         if (!awaits_rebuild_) co_return Status();
         while (published_.size() > 1) published_.pop_front();  // load_image reads only the last.
