@@ -325,7 +325,7 @@ std::string describe_lost_quorum(const Survey& survey) {
     }
     return fmt::format(
         "node {} has no active controller: a majority of the voters{} is down or cut off; start "
-        "them again, or see \"Two of three nodes are lost\" in docs/OPERATIONS.md",
+        "them again, or see \"The quorum is lost\" in docs/RECOVERY.md",
         survey.cluster.ottla_node_id,
         voters.empty() ? "" : fmt::format(" ({})", fmt::join(voters, ", ")));
 }

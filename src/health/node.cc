@@ -37,9 +37,9 @@ Verdict severity_of(const Condition& condition) {
 
 std::optional<Condition> judge_disk(const Disk& disk) {
     if (disk.is_offline) {
-        return make_condition(
-            "disk", Verdict::broken, disk.directory + " is offline",
-            "see the broker's log; repair or replace the disk, and restart the broker");
+        return make_condition("disk", Verdict::broken, disk.directory + " is offline",
+                              "see the broker's log. If the disk is only full, free some space. "
+                              "Otherwise repair or replace the disk, and restart the broker");
     }
     constexpr int64_t kMiB = 1024LL * 1024;
     const int64_t reserve =

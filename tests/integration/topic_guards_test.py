@@ -76,7 +76,8 @@ class Guards(unittest.TestCase):
         cli(self.broker, "topic", "create", "__transaction_state")
         self.wire.create_topic("tiered", 1, {"remote.storage.enable": "true"})
         for kind in range(3):
-            self.wire.succeed("FindCoordinator", 6, {"coordinator_keys": ["g:4L6g3nShT-eMCtK--X86sw:0"], "key_type": kind})
+            key = {"coordinator_keys": ["g:4L6g3nShT-eMCtK--X86sw:0"], "key_type": kind}
+            self.wire.succeed("FindCoordinator", 6, key)
         names = ["__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata"]
         request = {"topics": [{"name": name} for name in names], "allow_auto_topic_creation": False}
         wait_until(lambda: not any(error_codes(self.wire.call("Metadata", 9, request))))

@@ -258,7 +258,8 @@ private:
             if (directory.error_code != 0) {
                 add(State::problem, "disk",
                     fmt::format("broker {}: {} is offline", broker, directory.log_dir),
-                    "see the broker's log; repair or replace the disk, and restart the broker");
+                    "see the broker's log. If the disk is only full, free some space. Otherwise "
+                    "repair or replace the disk, and restart the broker");
             } else if (directory.total_bytes > 0) {
                 findings_.push_back(judge_disk(broker, directory.log_dir, directory.total_bytes,
                                                directory.usable_bytes));
