@@ -142,8 +142,15 @@ Task<Result<UndeleteResult>> undelete_topic(Client& client,
     wanted.ottla_accept_loss = options.accepts_loss;
     wanted.ottla_adopts = topic.state == TrashState::unexplained;
     wanted.ottla_copies = std::move(topic.copies);
-    if (wanted.ottla_adopts && topic.has_remote_part)
-        options.configs.emplace("remote.storage.enable", "true");
+    if (wanted.ottla_adopts && topic.has_remote_part) {
+        const auto tiered = options.configs.emplace("remote.storage.enable", "true").first;
+        if (tiered->second != "true" && options.configs["remote.log.delete.on.disable"] != "true") {
+            co_return fail(
+                ErrorCode::invalid_config,
+                "the topic has remote records, which are deleted without "
+                "remote.storage.enable=true: confirm that with remote.log.delete.on.disable=true");
+        }
+    }
     for (const auto& [name, value] : options.configs) wanted.configs.push_back({name, value});
     CO_TRY(Connection* const connection, co_await client.any(deadline));
     CO_TRY(auto response, co_await connection->call(std::move(request), deadline));

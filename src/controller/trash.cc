@@ -16,6 +16,7 @@
 #include "base/uuid.h"
 #include "controller/placement.h"
 #include "controller/refusal.h"
+#include "controller/tiering_rules.h"
 #include "metadata/extensions.h"
 #include "metadata/trash.h"
 
@@ -243,6 +244,12 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
         plain_request(TrashEntry(image, id), wanted, records.front().leader), std::span(&id, 1));
     auto& result = decision.response.topics.front();
     if (result.error_code != 0) return decision;
+    // The given settings are valid. They also alter the old ones, and must not drop remote records unasked.
+    const ConfigValues before = TrashEntry(image, id).topic_config();
+    ConfigValues after = before;
+    for (const auto& given : wanted.configs) after[given.name] = given.value.value_or("");
+    if (!before.empty())
+        TRY_STATUS(check_tiering_settings(controller.settings(), wanted.name, before, after));
     CHECK(std::holds_alternative<protocol::PartitionRecord>(decision.records.back()),
           "the placeholder partition comes last");
     decision.records.pop_back();

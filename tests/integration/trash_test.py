@@ -293,6 +293,7 @@ class OldMetadata(Case):
         wait_until(lambda: "does not explain the remote segments of topic events" in "".join(self.node.lines))
         manual(self.node, "topic undelete orders --as orders-found")
         self.expect(self.node, wanted, "orders-found")
+        self.refused(self.node, "topic undelete events --config remote.storage.enable=false", "delete.on.disable=true")
         for topic, lines in (("events", LINES), ("last", ["only in the journal"])):
             cli(self.node, "topic", "undelete", topic)
             self.assertTrue(consume(self.node, topic) == lines, topic)
@@ -341,6 +342,8 @@ class Tiered(Case):
         self.assertEqual(orphans(node, "--older-than", "now", "--unknown-topics"), {})
         self.assertTrue(objects(store, f"partitions/{topic_id}"))
         node.restart("kill")
+        self.assertEqual(trash(node, "has_remote"), [(True,)])
+        self.refused(node, "topic undelete events --config remote.storage.enable=false", "delete.on.disable=true")
         cli(node, "topic", "undelete", "events", "--as", "orders")
         produce(node, "orders", LINES)
         wait_for_backup(node, "orders")

@@ -46,7 +46,7 @@ public:
         CO_TRY(const auto survey,
                co_await client::survey_trash(session.client, {}, session.deadline()));
         Rows rows{{"topic", "since", "state", "expires", "partitions", "complete", "bytes",
-                   "brokers", "id"},
+                   "has_remote", "brokers", "id"},
                   {}};
         for (const auto& [id, topic] : survey.topics) {
             std::set<int32_t> brokers;
@@ -54,7 +54,7 @@ public:
             rows.rows.push_back({escaped(topic.name), time_or_none(topic.since_ms),
                                  std::string(kStates.at(static_cast<size_t>(topic.state))),
                                  time_or_none(topic.expires_ms), int64_t{topic.partitions},
-                                 topic.is_complete(), topic.bytes,
+                                 topic.is_complete(), topic.bytes, topic.has_remote_part,
                                  number_list({brokers.begin(), brokers.end()}), to_string(id)});
         }
         std::ranges::sort(rows.rows);
@@ -114,6 +114,7 @@ public:
         CO_TRY(const auto survey,
                co_await client::survey_trash(session.client, id, session.deadline()));
         warn_of_gaps(survey);
+        has_gaps_ = !survey.gaps.empty();
         const auto found = survey.topics.find(id);
         if (found == survey.topics.end() || found->second.state == TrashState::purging)
             co_return selection.not_in_trash();
@@ -146,9 +147,11 @@ private:
         Error error = result.error();
         if (error.code == ErrorCode::topic_already_exists && !error.detail.starts_with("Topic id"))
             error.detail += " Choose another name with --as NAME.";
-        if (error.code == ErrorCode::eligible_leaders_not_available)
+        if (error.code == ErrorCode::eligible_leaders_not_available) {
             error.detail +=
-                " Start the missing brokers, or restore what is left with --accept-loss.";
+                has_gaps_ ? " Start the missing brokers, or" : " All brokers are running:";
+            error.detail += " restore what is left with --accept-loss.";
+        }
         co_return std::unexpected(std::move(error));
     }
 
@@ -207,6 +210,8 @@ private:
         print(render(rows, session.format));
         co_return Status();
     }
+
+    bool has_gaps_ = false;
 };
 
 class Purge final : public Command {
