@@ -19,10 +19,12 @@ constexpr size_t kMostWaiting = 10'000;
 constexpr int32_t kLargestPiece = 8 * 1024 * 1024;
 constexpr std::string_view kFoundedAgain =
     "another node has metadata that this node, which created its cluster as the only controller, "
-    "never wrote. If other controllers hold the original cluster, this node has created a second "
-    "cluster with the same cluster.id: stop it, empty its directories, and list those controllers "
-    "in controller.quorum.bootstrap.servers. If it is the only controller and was restored from a "
-    "backup, stop it and run `ottla quorum recover` with a broker's newer copy";
+    "never wrote. If this node has the original data, keep its disk: controllers that were added "
+    "with empty directories may have created their own cluster, so stop and empty those. "
+    "If this node was restored from a backup, "
+    "run `ottla quorum recover` with a broker's newer copy. Only if it started with an empty disk "
+    "itself, it has created a second cluster with the same cluster.id: then stop it, empty its "
+    "directories, and list the other controllers in controller.quorum.bootstrap.servers";
 
 bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;
@@ -117,6 +119,12 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
     }
     if (!request) co_return std::unexpected(request.error());
     if (raft_.is_of_another_founding(*request)) {
+        // An empty controller is about to create a cluster. It joins this one if it hears of it.
+        const auto* const vote = std::get_if<VoteRequest>(&*request);
+        if (vote != nullptr && vote->log.end == Offset{0}) {
+            const VoteAnswer refusal{{ErrorCode::none, raft_.known_leader()}};
+            co_return encode_reply(key, version, refusal);
+        }
         if (!std::exchange(heard_predecessor_, true) && options_.log != nullptr) {
             options_.log->write(LogLevel::error, kFoundedAgain);
         }

@@ -130,7 +130,9 @@ Result<bool> Raft::check_lineage(const FetchRequest& request, const FetchAnswer&
     if (response.error != ErrorCode::none) return true;
     if (agreement.end < committed_end()) TRY_STATUS(truncate(agreement.end));
     if (may_have_it) own.adopt_recovery(theirs.recovery());
-    if (agreement.end == log_end_ || !agreement.is_exact || response.diverging) return true;
+    // A founder whose first batch was never committed shares no term with the leader.
+    const bool is_exact = agreement.is_exact || (agreement.end == Offset{0} && !response.snapshot);
+    if (agreement.end == log_end_ || !is_exact || response.diverging) return true;
     // The leader could not tell from the epochs, or offers a snapshot.
     if (role_ != Role::follower) return true;
     TRY_STATUS(truncate(agreement.end));

@@ -91,9 +91,11 @@ void print_limits(const QuorumRecovery& recovery) {
 Task<Status> recover(QuorumRecovery& recovery, OutputFormat format, bool executes) {
     if (executes) CO_TRY_STATUS(co_await recovery.lock());
     CO_TRY_STATUS(co_await recovery.compare());
+    Status checked = recovery.check();
+    if (!checked && checked.error().code == ErrorCode::inconsistent_cluster_id) co_return checked;
     print_copies(recovery, format);
     print_limits(recovery);
-    CO_TRY_STATUS(recovery.check());
+    if (!checked) co_return checked;
     std::vector<std::string> voters;
     for (const raft::Voter& voter : recovery.voters().voters) {
         const raft::VoterEndpoint& at = voter.endpoints.front();

@@ -152,6 +152,16 @@ Status QuorumRecovery::check_voters() {
     }
     if (voters_.voters.empty())
         return fail(ErrorCode::invalid_argument, "name the new voters: --voters ID@HOST:PORT,...");
+    // The voter replaces its entry with its advertised address, so another port cannot be meant.
+    const raft::Voter* const self = voters_.find(node_.id);
+    if (self != nullptr && voters_ != setup.static_voters && !node_.controller_endpoints.empty() &&
+        std::ranges::count(node_.controller_endpoints, self->endpoints.front().port,
+                           &broker::ListenerConfig::port) == 0) {
+        return fail(
+            ErrorCode::invalid_argument,
+            fmt::format("--voters gives this node port {}, but its controller listener has port {}",
+                        self->endpoints.front().port, node_.controller_endpoints.front().port));
+    }
     if (chosen().is_empty()) {
         if (!voters_.is_only(node_.id) && !options_.choice) return {};
         return fail(ErrorCode::not_found,

@@ -47,7 +47,7 @@ metadata::ConfigValues safer_settings(const TopicSettings& lost, const TopicSett
 std::string describe_change(const metadata::TopicChange& change) {
     if (!change.before) return "topic " + in_quotes(change.after->name);
     const std::string name = in_quotes(change.before->name);
-    if (!change.after) return "the absence of topic " + name;
+    if (!change.after) return "the deletion of topic " + name + ", if that copy ever had it";
     if (change.before->partitions.size() != change.after->partitions.size())
         return "the partition count of " + name;
     const auto is_moved = [&](PartitionIndex index) {

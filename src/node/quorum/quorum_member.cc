@@ -96,6 +96,13 @@ Task<> QuorumMember::start_quorum() {
 
 /// The nodes that may be missing while this one has no leader. Empty if it is alone.
 std::string QuorumMember::missing_controllers() const {
+    if (quorum_->raft().is_recovering()) {
+        const bool is_empty = quorum_->raft().log_end() == Offset{0};
+        return fmt::format("all voters that `ottla quorum recover` has named{}",
+                           is_empty ? ". This node has no metadata: if none of them has, repeat "
+                                      "that command with --from"
+                                    : "");
+    }
     std::vector<std::string> names;
     names.reserve(setup_.others.size());
     for (const Endpoint& one : setup_.others) names.push_back(to_string(one));

@@ -2,6 +2,7 @@
 """The procedures for lost disks. Each test follows the section of docs/RECOVERY.md that it names."""
 
 import re
+import shutil
 import signal
 
 import manual
@@ -46,6 +47,29 @@ class Disks(ClusterCase):
             node.start()
         for node in newer:
             self.give_up_directory(node)
+        self.start_all()
+        self.expect_records()
+
+    def test_a_founder_whose_first_batch_was_not_committed_joins_the_original_cluster(self) -> None:
+        self.found(COMBINED[:1])
+        self.fill("orders")
+        self.stop_all()
+        self.nodes += [self.new_node(number, COMBINED[0]) for number in (2, 3)]
+        self.configure_voters()
+        original, founder, other = self.nodes
+        founder.start()
+        other.start()
+        self.wait(founder.is_ready)
+        self.stop_all()
+        other.replace_disk()
+        folder = founder.data / "__cluster_metadata-0"
+        segment = (folder / f"{0:020}.log").read_bytes()
+        shutil.rmtree(folder)
+        folder.mkdir()
+        (folder / f"{0:020}.log").write_bytes(segment[: 12 + int.from_bytes(segment[8:12])])
+        for node in (original, founder):
+            node.start()
+            self.wait(node.is_ready)
         self.start_all()
         self.expect_records()
 

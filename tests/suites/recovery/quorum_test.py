@@ -118,6 +118,7 @@ class TheQuorumIsLost(QuorumCase):
         self.assertIn("no metadata log", stale.run(*execute, "--from", "absent", code=1).stderr)
         self.assertIn("is static", stale.run(*execute, "--voters", voter_list([stale]), code=1).stderr)
         stale.run(*execute, "--voters", "one", code=2)
+        self.assertIn("has port", stale.run(*execute, "--voters", "1@127.0.0.1:1", code=2).stderr)
         meta = broker.data / "meta.properties"
         meta.write_text(meta.read_text().replace("cluster.id=4", "cluster.id=5"))
         self.assertIn("belongs to cluster", stale.run(*execute, code=1).stderr)
