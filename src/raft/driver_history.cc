@@ -72,7 +72,7 @@ Task<> RaftDriver::leave_history(Term recovery, Error why) {
     why.detail += fmt::format(
         ". This node keeps its metadata log in {}/.ottla-replaced-*, and restarts to join",
         options_.directory);
-    fail_with(staged ? std::move(why) : staged.error());
+    fail_with(staged ? why : staged.error());
 }
 
 ErrorCode RaftDriver::check_history(const Request& request) {
