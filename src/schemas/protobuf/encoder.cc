@@ -115,10 +115,10 @@ std::optional<std::string> duration_bytes(std::string_view text) {
 std::optional<std::string> timestamp_bytes(const std::string& text) {
     using google::protobuf::util::TimeUtil;
     namespace chrono = std::chrono;
-    static const RE2 kForm(R"((\d{1,4})-(\d\d?)-(\d\d?)T([01]?\d|2[0-3]):([0-5]?\d):([0-5]?\d))"
-                           R"((?:\.(\d{1,9})\d*)?(?:Z|([+-])([01]?\d|2[0-3]):([0-5]?\d)))");
+    static const RE2 form(R"((\d{1,4})-(\d\d?)-(\d\d?)T([01]?\d|2[0-3]):([0-5]?\d):([0-5]?\d))"
+                          R"((?:\.(\d{1,9})\d*)?(?:Z|([+-])([01]?\d|2[0-3]):([0-5]?\d)))");
     std::array<re2::StringPiece, 11> parts;
-    if (!kForm.Match(text, 0, text.size(), RE2::ANCHOR_BOTH, parts.data(), parts.size()))
+    if (!form.Match(text, 0, text.size(), RE2::ANCHOR_BOTH, parts.data(), parts.size()))
         return std::nullopt;
     const auto part = [&](size_t i) { return std::string_view(parts[i].data(), parts[i].size()); };
     const auto number = [&](size_t i) { return whole_number<int32_t>(part(i)).value_or(0); };
