@@ -170,6 +170,8 @@ class SecondDisk(Case):
         self.assertEqual(self.produce("t", 2), [0, 0])
         self.assertTrue(list(self.second.glob("t-*")))
         self.restart(lambda: meta.write_bytes(healthy))
+        wait_until(lambda: {path.name.split("-")[-1] for path in self.second.glob("t-*")} == {"delete"})
+        cli(self.broker, "topic", "purge", "t")
         wait_until(lambda: not list(self.second.glob("t-*")))
         self.broker.kill()
         self.broker.start()
