@@ -37,7 +37,7 @@ DiskRoom::Answer DiskRoom::ask(uint64_t cost) {
         if (in_pace && owed + cost <= share_) return Answer::admitted;
         // Were everything owed in its files and taken off what is free, would it fit?
         const uint64_t left = free_ - std::min(free_, reserve_ + owed);
-        if (cost <= left / sharing_) {
+        if (cost <= left / sharing_ || is_stale_) {
             waiting_ = true;
             return Answer::wait;
         }

@@ -55,6 +55,8 @@ public:
     /// A look at the disk begins, and has seen `free_bytes` of `size`.
     void begin_sample();
     void end_sample(uint64_t free_bytes, uint64_t size);
+    /// Space may have been freed since a stale sample, so `ask` waits for a new one before it says `full`.
+    void set_stale(bool is_stale) { is_stale_ = is_stale; }
     /// Something was promised since the last one, or waits for the next.
     [[nodiscard]] bool wants_sample() const { return waiting_ || full_ || claimed_ != sample_claimed_; }
     /// ... and it should not wait its usual time.
@@ -93,6 +95,7 @@ private:
     uint64_t refused_ = 0;
     uint64_t stalled_ = 0;
     bool waiting_ = false;
+    bool is_stale_ = false;
     bool full_ = false;
 };
 
