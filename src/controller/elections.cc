@@ -7,6 +7,7 @@
 #include "base/settings/topic.h"
 #include "controller/placement.h"
 #include "metadata/delta.h"
+#include "metadata/min_isr.h"
 #include "ottla/check.h"
 #include "ottla/settings.h"
 
@@ -60,15 +61,13 @@ struct Target {
     int8_t recovery_state = 0;
 };
 
-size_t needed_in_sync(const ElectionView& view,
-                      const metadata::Topic& topic,
-                      const metadata::Partition& partition) {
+int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topic) {
     const auto& overrides = view.image.config(metadata::ResourceType::topic, topic.name);
     int32_t needed = view.min_insync_replicas;
     if (const auto own = topic_override(overrides, topic_setting::kMinInsyncReplicas)) {
         std::from_chars(own->data(), own->data() + own->size(), needed);
     }
-    return std::min(static_cast<size_t>(std::max(needed, 1)), partition.replicas.size());
+    return std::max(needed, 1);
 }
 
 /// It is known to have the records.
@@ -233,8 +232,9 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     PartitionGoal goal) {
     const bool elr = view.image.keeps_eligible_replicas();
     drop_absent(view, partition, goal.isr);
-    const size_t needed = needed_in_sync(view, topic, partition);
-    finish_reassignment(needed, goal);
+    const int32_t min_isr = configured_min_isr(view, topic);
+    const auto needed = static_cast<size_t>(metadata::effective_min_isr(partition, min_isr));
+    finish_reassignment(static_cast<size_t>(min_isr), goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
     if (elr) update_eligible(view, partition, needed, target);

@@ -87,6 +87,12 @@ Result<PartitionGoal> reassigned(const metadata::MetadataImage& image,
     const std::vector<BrokerId> original = without(partition.replicas, partition.adding_replicas);
     PartitionGoal goal(partition);
     goal.removing = without(partition.replicas, replicas);
+    // An abandoned target that cannot lead goes at once. If it stayed, it would count towards min ISR.
+    std::erase_if(goal.removing, [&](BrokerId one) {
+        return std::ranges::count(original, one) == 0 && !partition.in_isr(one) &&
+               std::ranges::count(partition.eligible, one) == 0 &&
+               std::ranges::count(partition.last_known_eligible, one) == 0;
+    });
     goal.adding = without(replicas, original);
     goal.replicas = replicas;
     std::ranges::copy(goal.removing, std::back_inserter(goal.replicas));

@@ -229,13 +229,6 @@ Assessment assess(const ClusterState& state) {
                 fmt::format("node {}: {}", view->ottla_node_id, condition.text);
         }
     }
-    if (const Tally& waiting = state.partitions.awaiting_new_replica; waiting.count > 0) {
-        result.conditions.push_back(
-            {.kind = "replication",
-             .text = fmt::format("acks=all is rejected until a new replica is in sync, in {}: {}",
-                                 counted(waiting.count, "moving partition"), waiting.text()),
-             .advice = "set the topic's min.insync.replicas to its replication factor or less"});
-    }
     warn_of_missing_redundancy(state, result.conditions);
     result.checks.push_back(check_addresses(state.survey, state.known_quorum()));
     result.checks.push_back(check_conditions(result.conditions));

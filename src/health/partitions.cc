@@ -43,8 +43,8 @@ void PartitionCounts::add(std::string_view topic, int32_t index, const Partition
     if (!partition.has_leader) offline.add(topic, index);
     if (partition.is_under_replicated()) under_replicated.add(topic, index);
     if (partition.has_leader &&
-        partition.in_sync < std::min(partition.min_in_sync, partition.replicas))
-        (partition.is_under_replicated() ? under_min_isr : awaiting_new_replica).add(topic, index);
+        partition.in_sync < std::min(partition.min_in_sync, partition.replication_factor()))
+        under_min_isr.add(topic, index);
     if (!partition.has_leader || partition.has_unreachable_leader)
         without_reachable_leader.add(topic, index);
     if (partition.has_unreachable_isr_member) with_unreachable_isr_member.add(topic, index);

@@ -47,8 +47,6 @@ struct PartitionCounts {
     Tally under_replicated;
     /// They reject acks=all, because replicas have failed.
     Tally under_min_isr;
-    /// They have fewer replicas than min.insync.replicas, and reject acks=all until a new one is in sync.
-    Tally awaiting_new_replica;
     Tally single_replica;
     /// They have three replicas or more, but one is enough for acks=all.
     Tally min_isr_of_one;

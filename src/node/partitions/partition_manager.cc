@@ -13,6 +13,7 @@
 #include "config/topic_config.h"
 #include "metadata/balancer_state.h"
 #include "metadata/changes.h"
+#include "metadata/min_isr.h"
 #include "metadata/trash.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
@@ -317,6 +318,8 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     if (std::exchange(plan.last_overrides, &overrides) != &overrides)
         plan.last_config = broker::partition_config(effective_->settings(), overrides);
     role.config = plan.last_config;
+    if (!partition->adding_replicas.empty())
+        role.config.min_in_sync = metadata::effective_min_isr(*partition, role.config.min_in_sync);
     // Kafka's controller accepts the setting for them, and its brokers ignore it.
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);
