@@ -17,7 +17,7 @@
 // group allow: the other half is the program, what it knows about partitions, and the kernel's share
 // (a group pays for the page cache and the sockets of its processes too). Of a large machine no more
 // is taken than is of use. What a single request needs is never refused: a frame or batch larger than a
-// share is served alone. pure
+// share is served alone. A node lowers this plan until all parts fit together: memory_fit.h. pure
 #pragma once
 
 #include <cstddef>
@@ -45,6 +45,8 @@ struct MemoryPlan {
     size_t coordinator_state_bytes = 0;
     /// For the schema registry's state, of the whole process. Beside the budget.
     size_t schema_bytes = 0;
+    /// For the unfinished records of queues. Beside the budget.
+    size_t queue_bytes = 0;
     /// What the records of one compressed batch may grow to while they are checked.
     size_t decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.

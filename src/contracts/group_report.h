@@ -53,6 +53,7 @@ public:
     /// The share and streams groups of this shard, and the share partitions that it leads. If the
     /// share coordinators take more than a second, the positions are those of an earlier call.
     [[nodiscard]] virtual Task<GroupActivity> activity() const = 0;
+    [[nodiscard]] virtual const ShareReporter& share_reporter() const = 0;
     /// Whether a classic group has members. `key` is its partition, on any shard. Nothing unless that is loaded here.
     virtual Task<std::optional<bool>> has_members(PartitionKey key, std::string group) = 0;
 

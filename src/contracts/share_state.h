@@ -29,6 +29,8 @@ struct ShareStateResult {
     Offset start_offset{-1};
     /// Finished records at or above the start offset, or -1 if unknown.
     int32_t delivery_complete_count = -1;
+    /// The partition's leader epoch at the last write, or -1. No record of a later epoch is finished.
+    LeaderEpoch log_epoch = kNoLeaderEpoch;
 };
 
 /// Calls the share coordinator of each partition, which may be this node, another one, or a Kafka
@@ -71,7 +73,12 @@ struct ShareDelivery {
     int64_t waiting_retry = -1;
     int64_t waiting_delay = -1;
     int64_t waiting_key = -1;
+    /// For how long a record has been due that the queue has no capacity to read. -1 unless a queue is loaded.
+    int64_t late_seconds = -1;
 };
+
+/// A queue that is so late is logged, and shown by health.
+inline constexpr int64_t kLateQueueSeconds = 5;
 
 class ShareReporter {
 public:

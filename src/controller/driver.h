@@ -136,6 +136,7 @@ public:
     [[nodiscard]] metadata::ImagePtr image() const { return published_; }
     [[nodiscard]] const raft::Raft& raft() const { return raft_->raft(); }
     [[nodiscard]] const raft::QuorumContact& contact() const { return raft_->contact(); }
+    [[nodiscard]] bool hears_other_cluster() const { return raft_->hears_other_cluster(); }
     /// Of the metadata log; kNever: nothing is being written.
     [[nodiscard]] Instant writing_since() const { return raft_->busy_since(); }
     [[nodiscard]] bool is_active() const {

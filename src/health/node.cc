@@ -97,6 +97,20 @@ std::vector<Condition> NodeState::conditions() const {
             "a dynamic quorum ignores that setting: add each with `ottla quorum add-voter ID "
             "HOST:PORT`, or take it out of the file"));
     }
+    if (hears_other_cluster) {
+        found.push_back(make_condition(
+            "process", Verdict::weak, "it gets requests from a second cluster with the same id",
+            "its log says which disks to keep; see \"Two clusters share an id\" in RECOVERY.md"));
+    }
+    if (late_queues.count > 0) {
+        found.push_back(make_condition(
+            "queue", Verdict::good,
+            fmt::format(
+                "{} queue(s) are late, because waiting records keep them from reading on: {}",
+                late_queues.count, late_queues.text()),
+            "its log names the limit to raise; or add partitions, or put long and short delays "
+            "into different topics"));
+    }
     for (const Disk& disk : disks) {
         if (auto condition = judge_disk(disk)) found.push_back(*std::move(condition));
     }

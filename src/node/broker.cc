@@ -184,6 +184,8 @@ private:
             if (!report.voters.empty() && std::ranges::none_of(report.voters, is_same))
                 state.ignored_voters.add(std::to_string(voter.key.id.value()));
         }
+        state.hears_other_cluster =
+            !report.voters.empty() && node_->quorum().driver().hears_other_cluster();
         state.unexplained_logs = node_->trash().unexplained();
         state.listeners_without_keys = controller_server_->listeners_without_keys();
         co_return state;

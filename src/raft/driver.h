@@ -118,6 +118,8 @@ public:
     [[nodiscard]] bool is_leader() const { return !stopped() && raft_.is_leader(); }
     [[nodiscard]] int16_t kraft_version() const { return raft_.quorum().kraft_version(); }
     [[nodiscard]] const QuorumContact& contact() const { return contact_; }
+    /// In the last minute, it refused a request of another cluster that has the same id.
+    [[nodiscard]] bool hears_other_cluster() const;
     /// What is committed of it.
     [[nodiscard]] int16_t applied_kraft_version() const {
         return raft_.quorum().kraft_version_before(applied_);
@@ -252,6 +254,7 @@ private:
     bool asked_stranger_ = false;
     bool heard_stranger_ = false;
     bool heard_predecessor_ = false;
+    std::optional<Instant> other_cluster_heard_at_;
     bool started_ = false;
     bool closing_ = false;
     std::optional<Error> failure_;

@@ -81,7 +81,13 @@ bool RaftDriver::is_from_other_cluster(const Request& request) {
         next_conflict_line_ = ports_.runtime.now() + kLogInterval;
         options_.log->write(LogLevel::error, *conflict);
     }
+    if (conflict) other_cluster_heard_at_ = ports_.runtime.now();
     return conflict.has_value();
+}
+
+bool RaftDriver::hears_other_cluster() const {
+    return other_cluster_heard_at_ &&
+           ports_.runtime.now() < *other_cluster_heard_at_ + std::chrono::minutes(1);
 }
 
 void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {
@@ -125,6 +131,7 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
             const VoteAnswer refusal{{ErrorCode::none, raft_.known_leader()}};
             co_return encode_reply(key, version, refusal);
         }
+        other_cluster_heard_at_ = ports_.runtime.now();
         if (!std::exchange(heard_predecessor_, true) && options_.log != nullptr) {
             options_.log->write(LogLevel::error, kFoundedAgain);
         }

@@ -70,6 +70,8 @@ struct ProduceRules {
     size_t max_decompressed_bytes = 128UZ * 1024 * 1024;
     /// With ottla.delivery.headers.enable: the lower of ottla.delivery.max.delay.ms and retention.ms.
     std::optional<int64_t> max_delivery_delay_ms;
+    /// How long after its timestamp a delayed record is certainly kept.
+    int64_t retention_ms = INT64_MAX;
     /// confluent.key.schema.validation and confluent.key.subject.name.strategy, and the same for values.
     SubjectStrategy key_subject = SubjectStrategy::none;
     SubjectStrategy value_subject = SubjectStrategy::none;

@@ -18,6 +18,8 @@ using Ends = std::map<broker::PartitionKey, LogRange>;
 class EndOffsets {
 public:
     using Keys = std::vector<broker::PartitionKey>;
+    using Epochs = std::map<broker::PartitionKey, LeaderEpoch>;
+    using EpochEnds = std::map<broker::PartitionKey, Offset>;
     /// A follower's high watermark costs no request, but may be slightly behind.
     enum class From : uint8_t { leader, any_replica };
 
@@ -25,10 +27,14 @@ public:
 
     /// `wanted` is sorted.
     Task<Ends> of(Keys wanted);
+    /// Where the records of a leader epoch end in the leader's log. A partition that is still in that epoch is left out.
+    Task<EpochEnds> of_epochs(Epochs wanted);
     Task<> close() { return connections_.close(); }
 
 private:
     Task<Ends> from_leader(BrokerId leader, Keys keys);
+    Task<EpochEnds> epochs_from_leader(BrokerId leader, Epochs wanted);
+    [[nodiscard]] std::optional<Endpoint> address_of(BrokerId broker) const;
 
     Frontend& frontend_;
     Runtime& runtime_;

@@ -45,7 +45,7 @@ public:
     Task<std::optional<bool>> has_members(PartitionKey key, std::string group) override;
 
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
-    [[nodiscard]] const ShareReporter& share_reporter() const { return share_reporter_; }
+    [[nodiscard]] const ShareReporter& share_reporter() const override { return share_reporter_; }
     [[nodiscard]] InternalTopicCreator& internal_topics() const { return *internal_topics_; }
     [[nodiscard]] const coordinator::GroupSettings& settings() const;
 

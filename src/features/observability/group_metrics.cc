@@ -42,6 +42,9 @@ constexpr DeliveryMetric kDeliveryMetrics[] = {
      &ShareDelivery::waiting_retry, "retry"},
     {{}, {}, &ShareDelivery::waiting_delay, "delay"},
     {{}, {}, &ShareDelivery::waiting_key, "key"},
+    {"ottla_share_late_seconds",
+     "For how long a record has been due that its queue has no capacity to read.",
+     &ShareDelivery::late_seconds},
 };
 
 void write_memberships(const std::vector<GroupActivity>& shards, SeriesWriter& out) {

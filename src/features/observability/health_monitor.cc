@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/observability/health_monitor.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "base/printable.h"
 #include "base/settings/logs.h"
 #include "base/settings/topic.h"
 #include "base/time_slice.h"
@@ -38,6 +41,18 @@ void add_storage_faults(const Metrics& shard, health::NodeState& node) {
         if (gauge.name == "ottla_retention_blocked_partitions")
             node.retention_blocked_partitions += gauge.value.value();
     }
+}
+
+Task<std::vector<std::string>> late_queues(ShardMonitor& shard) {
+    std::vector<broker::ShareDelivery> deliveries;
+    shard.groups().share_reporter().report(deliveries);
+    std::vector<std::string> late;
+    for (const broker::ShareDelivery& one : deliveries) {
+        if (one.late_seconds < broker::kLateQueueSeconds) continue;
+        late.push_back(fmt::format("group {} in {}-{} by {} s", in_quotes(one.group), one.topic,
+                                   one.partition.value(), one.late_seconds));
+    }
+    co_return late;
 }
 
 }  // namespace
@@ -124,6 +139,12 @@ Task<health::NodeState> HealthMonitor::node_state() {
         node.extension_setting = metadata::find_extension_setting(image);
     for (uint32_t index = 0; index < services_.router.count(); ++index)
         add_storage_faults(shards_.instance_on(ShardIndex{index}).metrics(), node);
+    const bool has_queues = node.is_broker && node.phase == health::Phase::serving;
+    for (uint32_t index = 0; has_queues && index < services_.router.count(); ++index) {
+        auto work = [](ShardMonitor& there) { return late_queues(there); };
+        const auto late = co_await shards_.on(ShardIndex{index}, work);
+        for (const std::string& name : late) node.late_queues.add(name);
+    }
     // The shards use one store, so the first that has problems speaks for all.
     for (uint32_t index = 0;
          index < services_.node.object_stores.size() && node.remote_problems.empty(); ++index) {

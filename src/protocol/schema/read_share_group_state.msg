@@ -26,3 +26,4 @@ response
         last_offset    int64
         delivery_state int8
         delivery_count int16
+      ottla_log_epoch int32 = -1 tag 20000

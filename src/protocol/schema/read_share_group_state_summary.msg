@@ -23,3 +23,4 @@ response
       leader_epoch            int32
       start_offset            int64
       delivery_complete_count int32 = -1 v1+
+      ottla_log_epoch         int32 = -1 tag 20000

@@ -25,6 +25,7 @@ flexible 0
     last_offset    int64
     delivery_state int8
     delivery_count int16
+  ottla_log_epoch         int32 = -1   tag 20000  # the partition's leader epoch at the last write
 
 # What changed since the last snapshot.
 key 1 ShareUpdateKey
@@ -47,3 +48,4 @@ flexible 0
     last_offset    int64
     delivery_state int8
     delivery_count int16
+  ottla_log_epoch         int32 = -1   tag 20000  # the partition's leader epoch at the last write

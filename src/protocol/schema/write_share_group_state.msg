@@ -19,6 +19,8 @@ request
         last_offset    int64
         delivery_state int8
         delivery_count int16
+      ottla_log_epoch         int32 = -1   tag 20000  # the partition's current leader epoch
+      ottla_rewinds           bool         tag 20001  # replaces a state of an older log epoch
 
 response
   results [WriteStateResult]
