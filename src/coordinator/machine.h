@@ -184,6 +184,9 @@ protected:
     [[nodiscard]] bool admits(size_t bytes, StateBudget::Growth growth, Instant now) const {
         return budget_ == nullptr || bytes == 0 || budget_->admit(bytes, growth, now);
     }
+    void note_load() const {
+        if (budget_ != nullptr) budget_->note_load();
+    }
 
 private:
     StateBudget* budget_ = nullptr;

@@ -32,13 +32,21 @@ public:
     StateBudget(size_t limit,
                 std::move_only_function<size_t()> measure,
                 std::move_only_function<void()> on_reject)
-        : limit_(limit), measure_(std::move(measure)), on_reject_(std::move(on_reject)) {}
+        : limit_(limit),
+          growth_limit_(limit),
+          measure_(std::move(measure)),
+          on_reject_(std::move(on_reject)) {}
 
     /// `bytes`: about what the request adds.
     [[nodiscard]] bool admit(size_t bytes, Growth growth, Instant now);
+    /// If the loaded state is beyond the limit, existing groups may still grow a little, so that their members can restart.
+    void note_load() { has_loaded_ = true; }
 
 private:
     const size_t limit_;
+    /// Of Growth::other.
+    size_t growth_limit_;
+    bool has_loaded_ = false;
     std::move_only_function<size_t()> measure_;
     std::move_only_function<void()> on_reject_;
     size_t measured_ = 0;

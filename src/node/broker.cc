@@ -12,6 +12,7 @@
 #include "base/settings/process.h"
 #include "base/settings/remote_storage.h"
 #include "base/settings/startup.h"
+#include "config/memory_fit.h"
 #include "config/storage_settings.h"
 #include "contracts/node_view.h"
 #include "node/directories/full_directories.h"
@@ -63,8 +64,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     facts.shard_count = static_cast<uint32_t>(parts.shards.size() - 1);
     facts.faults = parts.faults;
     facts.witness = parts.witness;
-    facts.memory = broker::plan_memory(facts.settings.number(setting::kOttlaMemoryBytes),
-                                       parts.memory_limit, facts.shard_count);
+    facts.memory = broker::fit_memory(facts.settings, parts.memory_limit, facts.shard_count);
     TRY_STATUS(node::check_audit_settings(facts.settings));
     TRY_STATUS(node::read_roles(facts));
     if (facts.is_broker) facts.object_stores = parts.object_stores;

@@ -189,6 +189,10 @@ class ConfigCheck(unittest.TestCase):
         self.assertEqual(self.check("num.partition=3", "--strict")[0], 1)
         self.assertEqual(self.check("num.partitions=3", "--strict")[0], 0)
 
+    def test_it_prints_the_memory_plan(self):
+        done = run(OTTLA, "config", "check", "/dev/stdin", stdin=b"ottla.shards=2\nottla.memory.bytes=134217728\n")
+        self.assertRegex(done.stderr.decode(), r"(?s)plan for 2 shard.*recent records +32.0 MiB.*total")
+
     def test_a_file_of_typos_gets_a_suggestion_too(self):
         done = run(OTTLA, "config", "check", "/dev/stdin", stdin=b"log.retention.hour=1\n", check=False)
         self.assertIn(b"did you mean log.retention.hours", done.stderr)

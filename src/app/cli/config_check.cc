@@ -14,11 +14,14 @@
 #include "app/common/text_file.h"
 #include "app/daemon/machine_name.h"
 #include "app/daemon/object_stores.h"
+#include "app/daemon/shard_count.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/quorum.h"
+#include "config/memory_fit.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
+#include "io/memory_limit.h"
 #include "ottla/broker.h"
 #include "remote/store/store_config.h"
 
@@ -122,6 +125,26 @@ Status check_node(const Settings& settings, Logger& log) {
     return {};
 }
 
+/// On stderr, because stdout has only the table of settings.
+void print_memory_plan(const Settings& settings) {
+    const uint64_t allowed = io::memory_limit();
+    if (allowed == 0) return;
+    const uint32_t shards = shard_count(settings);
+    auto parts =
+        broker::memory_parts(broker::fit_memory(settings, allowed, shards), settings, shards);
+    parts.push_back({"total", broker::total_bytes(parts)});
+    const auto mebibytes = [](uint64_t bytes) { return static_cast<double>(bytes) / 1048576; };
+    notice(fmt::format("memory plan for {} shard(s) in the {:.0f} MiB of this machine or cgroup:",
+                       shards, mebibytes(allowed)));
+    for (const broker::MemoryPart& part : parts)
+        notice(fmt::format("  {:<26}{:>9.1f} MiB", part.name, mebibytes(part.bytes)));
+    if (parts.back().bytes > broker::plannable_bytes(allowed)) {
+        notice(
+            "these limits do not fit together: lower ottla.memory.bytes, "
+            "ottla.share.waiting.bytes or ottla.shards");
+    }
+}
+
 Result<Collected> read_sources(Arguments& arguments) {
     Sources sources;
     sources.read_file = &read_text_file;
@@ -160,6 +183,7 @@ Status check(Arguments& arguments) {
     }
     std::ranges::sort(rows.rows);
     print(render(rows, format));
+    if (invalid.empty()) print_memory_plan(configured.settings);
     WarningList warnings;
     warnings.lines = configured.warnings;
     const Status starts = invalid.empty()

@@ -20,16 +20,16 @@
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/object_stores.h"
 #include "app/daemon/service_manager.h"
+#include "app/daemon/shard_count.h"
 #include "base/settings/admin.h"
 #include "base/settings/balancer.h"
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
 #include "base/version.h"
 #include "config/descriptors.h"
-#include "config/memory_plan.h"
+#include "config/memory_fit.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
-#include "io/cpu_limit.h"
 #include "io/memory_limit.h"
 #include "io/thread_budget.h"
 #include "ottla/broker.h"
@@ -39,7 +39,6 @@ namespace ottla::app {
 
 namespace {
 
-constexpr int64_t kMostShardsByDefault = 8;
 /// In place of an exit code: the node starts again, to join a recovered quorum.
 constexpr int kRestart = -1;
 
@@ -53,13 +52,6 @@ Result<Configured> read_configuration(Arguments& arguments, bool as_image) {
     return fail(
         ErrorCode::invalid_config,
         "ottla.balancer.decommission cannot be set at startup: use `ottla broker decommission`");
-}
-
-uint32_t shard_count(const Settings& settings) {
-    const int64_t asked = settings.number(setting::kOttlaShards);
-    if (asked > 0) return static_cast<uint32_t>(asked);
-    const int64_t cores = io::cpu_limit();
-    return static_cast<uint32_t>(std::clamp<int64_t>(cores, 1, kMostShardsByDefault));
 }
 
 /// Every file that the process may open counts: the soft limit is raised to the hard one, and what it
@@ -180,8 +172,7 @@ int run_node(const Configured& configured,
     const uint32_t shards = shard_count(configured.settings);
     io::BackendOptions options{.shards = shards, .is_broker = true};
     const uint64_t allowed = io::memory_limit();
-    const int64_t asked = configured.settings.number(setting::kOttlaMemoryBytes);
-    const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
+    const broker::MemoryPlan plan = broker::fit_memory(configured.settings, allowed, shards);
     if (plan.returns_large_blocks) io::return_large_blocks();
     io::disable_fast_bins();
     configure_backend(options, configured.settings, plan);

@@ -56,6 +56,7 @@ void Groups::end_transaction(const RecordPlace& marker, bool committed) {
 }
 
 void Groups::loaded(Turn turn) {
+    note_load();
     const Duration interval = interval_of(settings_.offsets_check_interval_ms);
     for (Type& type : types_) {
         type.groups->loaded(turn);

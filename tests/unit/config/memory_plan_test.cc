@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "config/memory_fit.h"
+
 namespace ottla::broker {
 namespace {
 
@@ -27,6 +29,28 @@ TEST(MemoryPlan, LargeMachinesGetNoMoreThanIsOfUse) {
     EXPECT_FALSE(plan.returns_large_blocks || unknown.returns_large_blocks);
     EXPECT_EQ(plan.replay_bytes, 512 * kMebibyte) << "the journals of four shards";
     EXPECT_EQ(unknown.replay_bytes, plan.replay_bytes);
+}
+
+TEST(MemoryPlan, AllPartsFitTogetherWithEveryFeature) {
+    Settings settings;
+    for (const auto& [name, value] : {std::pair("ottla.memory.bytes", "0"),
+                                      {"remote.log.storage.system.enable", "true"},
+                                      {"schema.registry.listener", "localhost:8081"},
+                                      {"ottla.rest.listener", "localhost:8082"}}) {
+        ASSERT_TRUE(settings.set(name, value, Settings::Source::file));
+        for (uint64_t allowed = 256 * kMebibyte; allowed < kMebibyte << 20U;
+             allowed += allowed / 2) {
+            for (const uint32_t shards : {1U, 2U, 3U, 8U}) {
+                const MemoryPlan plan = fit_memory(settings, allowed, shards);
+                EXPECT_LE(total_bytes(memory_parts(plan, settings, shards)), allowed / 8 * 7)
+                    << name << ", " << allowed / kMebibyte << " MiB, " << shards << " shards";
+                EXPECT_EQ(plan.decompressed_bytes,
+                          plan_memory(0, allowed, shards).decompressed_bytes);
+            }
+        }
+    }
+    EXPECT_EQ(sum_of(fit_memory(Settings(), 1024 * kMebibyte, 2)),
+              sum_of(plan_memory(0, 1024 * kMebibyte, 2)));
 }
 
 TEST(MemoryPlan, TheReadCacheTakesASixteenthAndReadAheadComesFirst) {

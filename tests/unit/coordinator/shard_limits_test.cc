@@ -20,6 +20,16 @@ TEST(Pacer, OnlyMuchWorkInOneIterationOfTheLoopCausesAPause) {
     EXPECT_EQ(pacer.resume_at(), Instant{2028ms});
 }
 
+TEST(StateBudget, MembersOfGroupsThatWereLoadedBeyondTheLimitCanRestart) {
+    using enum StateBudget::Growth;
+    size_t used = 4000;
+    StateBudget budget(1600, [&used] { return used; }, [] {});
+    budget.note_load();
+    EXPECT_FALSE(budget.admit(10, new_group, Instant{1s}));
+    while (budget.admit(10, other, Instant{1s})) used += 10;
+    EXPECT_TRUE(used >= 4400 && used <= 4510) << used;
+}
+
 TEST(StateBudget, NewGroupsAreRefusedFirstAndFreedMemoryIsNoticed) {
     using enum StateBudget::Growth;
     size_t used = 0;
