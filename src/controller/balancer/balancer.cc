@@ -9,6 +9,7 @@
 #include "base/settings/balancer.h"
 #include "base/settings/replication.h"
 #include "controller/placement.h"
+#include "ottla/check.h"
 
 namespace ottla::balancer {
 
@@ -106,8 +107,15 @@ void Balancer::change(const BalancerMove& move,
                       controller::PartitionGoal goal,
                       Effects& effects) const {
     const metadata::TopicPtr topic = controller_.image().topic(move.topic);
-    auto record = controller::change_partition(controller_.view(), *topic, move.partition,
-                                               *topic->partition(move.partition), std::move(goal));
+    const metadata::Partition& before = *topic->partition(move.partition);
+    for (const BrokerId replica : before.replicas) {
+        CHECK(std::ranges::count(goal.replicas, replica) > 0 ||
+                  (!before.in_isr(replica) && std::ranges::count(before.eligible, replica) == 0),
+              "the balancer takes no replica out of an ISR or an ELR");
+    }
+    CHECK(goal.adding.size() == goal.removing.size(), "a move keeps the replication factor");
+    auto record = controller::change_partition(controller_.view(), *topic, move.partition, before,
+                                               std::move(goal));
     if (record) effects.records.emplace_back(*std::move(record));
 }
 

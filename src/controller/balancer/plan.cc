@@ -12,6 +12,7 @@
 #include "controller/balancer/placement.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
+#include "ottla/check.h"
 
 namespace ottla::balancer {
 
@@ -117,13 +118,16 @@ private:
         return disk.free_bytes - disk.total_bytes / 100 * (100 - options_.disk_max_percent);
     }
 
+    [[nodiscard]] bool is_target(BrokerId id) const {
+        return controller::is_active(image_, id) && !controller::is_cordoned(image_, id) &&
+               !options_.decommission.contains(id);
+    }
+
     std::vector<Place> read_brokers() {
         std::vector<Place> places;
         for (const auto& [id, broker] : image_.brokers) {
-            const bool is_target = controller::is_active(image_, id) &&
-                                   !controller::is_cordoned(image_, id) &&
-                                   !options_.decommission.contains(id);
-            Place& place = places.emplace_back(id.value(), broker->rack.value_or(""), !is_target);
+            Place& place =
+                places.emplace_back(id.value(), broker->rack.value_or(""), !is_target(id));
             const UsageReport* const report = input_.seen.usage.of(id);
             if (report == nullptr) continue;
             // The broker chooses the directory, so a replica has to fit into each.
@@ -230,7 +234,22 @@ private:
         }
     }
 
+    /// The invariants of plan.h.
+    void check_step(const Placement::Step& step) const {
+        const Source& source = sources_[step.partition];
+        CHECK(source.state->leader != kNoBroker && !source.is_moving(),
+              "a partition that has no leader or is being reassigned is not moved");
+        CHECK(step.before.size() == source.state->replicas.size() && step.from != step.to &&
+                  std::ranges::count(step.before, step.from) > 0,
+              "a move replaces one replica");
+        const BrokerId to{step.to};
+        CHECK(std::ranges::count(step.before, step.to) > 0 || source.state->has_replica(to) ||
+                  is_target(to),
+              "a new replica goes to a broker that takes replicas");
+    }
+
     void add(Goal goal, Placement::Step step, int64_t bytes) {
+        check_step(step);
         ++plan_.of(goal).planned;
         plan_.of(goal).bytes_left += bytes;
         if (plan_.moves.size() == Plan::kMaxMoves) return;

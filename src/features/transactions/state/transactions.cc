@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "base/printable.h"
+#include "ottla/check.h"
 
 namespace ottla::coordinator {
 
@@ -19,6 +20,22 @@ using enum TransactionState;
 constexpr size_t kEndingsAtOnce = 1000;
 /// Two-phase commit (KIP-939): the transaction manager decides, however long it takes.
 constexpr int32_t kNoTimeout = std::numeric_limits<int32_t>::max();
+
+/// It judges this coordinator's decision, not the state before it, which another one may have written.
+void check_transition(const Transaction* before, const Transaction& next) {
+    if (before == nullptr) {
+        CHECK(next.is(empty), "a transactional id starts without a transaction");
+        return;
+    }
+    CHECK(!before->is_ending(), "a decision stands until its markers are written");
+    CHECK(!next.is(prepare_commit) || before->is(ongoing), "only an open transaction commits");
+    if (!before->is(ongoing)) return;
+    CHECK(next.is(ongoing) || next.is_ending(), "an open transaction ends only by a decision");
+    CHECK(next.producer.id == before->producer.id && next.producer.epoch >= before->producer.epoch,
+          "the markers of a transaction have its producer id, and no older epoch");
+    CHECK(!next.is_ending() || next.partitions == before->partitions,
+          "every partition of a transaction gets a marker");
+}
 
 }  // namespace
 
@@ -83,6 +100,7 @@ void Transactions::write(const std::string& id,
                          Turn turn) {
     const Transaction& next = *decision.next;
     const Transaction* before = find(id);
+    check_transition(before, next);
     const bool begins = next.is(ongoing) && !before->is(ongoing);
     if (begins && next.timeout_ms != kNoTimeout) {
         deadlines_.set({id, {}}, turn.moment.now + milliseconds(next.timeout_ms));
@@ -106,6 +124,7 @@ void Transactions::next_endings(Ticket ticket, uint64_t after, Turn turn) {
     for (auto at = endings_.upper_bound(after); at != endings_.end(); ++at) {
         const Entry& entry = known_.at(at->second);
         const Transaction& ending = entry.known.transaction;
+        CHECK(ending.is_ending(), "markers are written only for a decision");
         found.push_back({at->first, at->second, ending.producer, ending.is(prepare_commit),
                          ending.client_version, ending.partitions});
         decided = std::max(decided, entry.end);
@@ -125,6 +144,7 @@ void Transactions::finished(Ticket ticket, const std::vector<uint64_t>& orders, 
         if (found == endings_.end()) continue;
         const std::string& id = found->second;
         const Transaction& ending = known_.at(id).known.transaction;
+        CHECK(ending.is_ending(), "only a decided transaction completes");
         write.records.push_back(
             transaction_record(id, complete(ending, turn.moment.wall), settings_.version));
         release_waiting(id, turn);
