@@ -29,6 +29,22 @@ std::vector<Condition> listener_conditions(const NodeState& node) {
     return found;
 }
 
+void add_quorum_conditions(const NodeState& node, std::vector<Condition>& found) {
+    if (node.ignored_voters.count > 0) {
+        found.push_back(make_condition(
+            "redundancy", Verdict::good,
+            "controller.quorum.voters lists nodes that are not voters: " +
+                node.ignored_voters.text(),
+            "a dynamic quorum ignores that setting: add each with `ottla quorum add-voter ID "
+            "HOST:PORT`, or take it out of the file"));
+    }
+    if (node.hears_other_cluster) {
+        found.push_back(make_condition(
+            "process", Verdict::weak, "it gets requests from a second cluster with the same id",
+            "its log says which disks to keep; see \"Two clusters share an id\" in RECOVERY.md"));
+    }
+}
+
 }  // namespace
 
 Verdict severity_of(const Condition& condition) {
@@ -90,18 +106,7 @@ std::vector<Condition> NodeState::conditions() const {
         found.push_back(make_condition("process", Verdict::weak, "it is stopping",
                                        "stop no other node until this one is ready again"));
     }
-    if (ignored_voters.count > 0) {
-        found.push_back(make_condition(
-            "redundancy", Verdict::good,
-            "controller.quorum.voters lists nodes that are not voters: " + ignored_voters.text(),
-            "a dynamic quorum ignores that setting: add each with `ottla quorum add-voter ID "
-            "HOST:PORT`, or take it out of the file"));
-    }
-    if (hears_other_cluster) {
-        found.push_back(make_condition(
-            "process", Verdict::weak, "it gets requests from a second cluster with the same id",
-            "its log says which disks to keep; see \"Two clusters share an id\" in RECOVERY.md"));
-    }
+    add_quorum_conditions(*this, found);
     if (late_queues.count > 0) {
         found.push_back(make_condition(
             "queue", Verdict::good,

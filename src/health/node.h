@@ -70,7 +70,7 @@ struct NodeState {
     std::string extension_setting;
     /// Nodes in controller.quorum.voters that the quorum does not have.
     Tally ignored_voters;
-    /// In the last minute, a quorum request came from another cluster with the same id.
+    /// Quorum requests come from another cluster with the same id.
     bool hears_other_cluster = false;
     /// Share groups and partitions whose queue does not reach records that are due.
     Tally late_queues;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/coordinator_topics.h"
+#include "base/retention_limit.h"
 #include "base/settings/topic.h"
 #include "metadata/extensions.h"
 
@@ -29,23 +30,14 @@ bool is_protected(const ConfigValues& values) {
     return topic_override(values, topic_setting::kOttlaDeletionProtection) == "true";
 }
 
-/// INT64_MAX if the topic has no such limit, or does not use the policy that applies it.
-int64_t limit_under(std::string_view policy,
-                    TopicNumberKey key,
-                    const Settings& file,
-                    const ConfigValues& values) {
-    const int64_t limit = topic_number(file, values, key);
-    const bool applies = topic_text(file, values, topic_setting::kCleanupPolicy).contains(policy);
-    return applies && limit >= 0 ? limit : INT64_MAX;
-}
-
 struct RetentionChange {
     const Settings& file;
     const ConfigValues& before;
     const ConfigValues& after;
 
     [[nodiscard]] bool lowers(std::string_view policy, TopicNumberKey key) const {
-        return limit_under(policy, key, file, after) < limit_under(policy, key, file, before);
+        return retention_limit(policy, key, file, after) <
+               retention_limit(policy, key, file, before);
     }
     [[nodiscard]] bool switches(TopicFlagKey key, bool to) const {
         return topic_flag(file, before, key) != to && topic_flag(file, after, key) == to;
@@ -126,7 +118,7 @@ Status check_topic_creation(const Settings& settings,
     const CoordinatorTopic* const internal = find_system_topic(topic);
     // Kafka's brokers create the uncompacted ones with the retention of their own settings.
     if (internal == nullptr || !internal->is_compacted) return {};
-    if (limit_under("delete", topic_setting::kRetentionMs, settings, values) == INT64_MAX)
+    if (retention_limit("delete", topic_setting::kRetentionMs, settings, values) == INT64_MAX)
         return {};
     return internal_retention_error(*internal);
 }
@@ -194,8 +186,21 @@ Status RetentionGuard::check_resource(const ConfigResource& resource) const {
     if (resource.type != ResourceType::broker ||
         retention_of("", resource.name, {}) == retention_of("", resource.name, changes_))
         return {};
+    // Many topics have the same settings, and so the same result.
+    std::set<std::array<std::optional<std::string_view>, kRetentionSettings.size()>> checked;
     for (const auto& [other, values] : image_.configs) {
-        if (other.type == ResourceType::topic) TRY_STATUS(check_topic(other.name));
+        if (other.type != ResourceType::topic) continue;
+        if (find_system_topic(other.name) == nullptr && !changes_.contains(other)) {
+            decltype(checked)::value_type own;
+            for (size_t i = 0; i < own.size(); ++i) {
+                const auto value = values->find(kRetentionSettings[i]);
+                if (value != values->end()) own[i] = value->second;
+            }
+            if (checked.contains(own) || !is_protected(*values) || !image_.topic(other.name))
+                continue;
+            checked.insert(own);
+        }
+        TRY_STATUS(check_topic(other.name));
     }
     return {};
 }

@@ -118,7 +118,7 @@ public:
     [[nodiscard]] bool is_leader() const { return !stopped() && raft_.is_leader(); }
     [[nodiscard]] int16_t kraft_version() const { return raft_.quorum().kraft_version(); }
     [[nodiscard]] const QuorumContact& contact() const { return contact_; }
-    /// In the last minute, it refused a request of another cluster that has the same id.
+    /// It has just refused a request of another cluster that has the same id.
     [[nodiscard]] bool hears_other_cluster() const;
     /// What is committed of it.
     [[nodiscard]] int16_t applied_kraft_version() const {

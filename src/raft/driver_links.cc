@@ -87,7 +87,7 @@ bool RaftDriver::is_from_other_cluster(const Request& request) {
 
 bool RaftDriver::hears_other_cluster() const {
     return other_cluster_heard_at_ &&
-           ports_.runtime.now() < *other_cluster_heard_at_ + std::chrono::minutes(1);
+           ports_.runtime.now() < *other_cluster_heard_at_ + std::chrono::seconds(10);
 }
 
 void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A real broker on a file system that fills up: it rejects writes, reads, deletes, and writes again by itself."""
 import contextlib
+import functools
 import os
 import re
 import subprocess
@@ -34,16 +35,23 @@ def small_disk():
             subprocess.run(["umount", "-l", directory], check=True)
 
 
+@functools.cache
+def numbered(number, size):
+    """A value and its batch, whose checksum is slow to compute."""
+    value = b"%d %s" % (number, b"x" * size)
+    return value, batch([value], timestamp=int(time.time() * 1000))
+
+
 class DiskFull(unittest.TestCase):
     def setUp(self):
         self.acknowledged = {}  # topic -> values by offset
 
     def write(self, broker, topic, number, size=100_000):
         """None, or the error that the broker answered."""
-        value = b"%d %s" % (number, b"x" * size)
+        value, records = numbered(number % 101, size)
         wire = Wire(broker.port)
         with contextlib.closing(wire):
-            error, base = wire.produce(topic, batch([value], timestamp=int(time.time() * 1000)))
+            error, base = wire.produce(topic, records)
         if error == 0:
             self.acknowledged.setdefault(topic, {})[base] = value
         return error or None

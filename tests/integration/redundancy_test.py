@@ -7,6 +7,7 @@ import unittest
 from harness import cli
 from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
+from runbooks_test import start_together
 
 
 def health(node):
@@ -50,6 +51,33 @@ class Redundancy(unittest.TestCase):
         cli(cluster.nodes[1], "produce", "b", stdin=b"more\n")
         read = cli(cluster.nodes[1], "consume", "b", "--from-beginning", "--max-messages", "2")
         self.assertEqual(read.stdout, b"kept\nmore\n")
+
+    def test_a_partition_with_fewer_replicas_than_min_isr_works_during_a_move(self):
+        cluster = self.enterContext(LocalCluster(1))
+        cli(cluster, "topic", "create", "t", "--partitions", "1", "--replication-factor", "1")
+        for _ in range(2):
+            cluster.join().stop()
+        wire = self.enterContext(contextlib.closing(Connection(cluster.nodes[0].port)))
+        # The targets are down, so no move ends, and each replaces the one before.
+        for count, replicas in enumerate(([2], [3], [1, 2, 3], None), 1):
+            move = {"topics": [{"name": "t", "partitions": [{"replicas": replicas}]}]}
+            wire.succeed("AlterPartitionReassignments", 0, move)
+            cli(cluster, "produce", "t", "--timeout-ms", "10000", stdin=b"x")
+            self.assertEqual(wire.end_offset("t"), count)
+
+    def test_a_second_cluster_beside_a_sole_founder_is_reported(self):
+        cluster = LocalCluster()
+        self.addCleanup(cluster.__exit__, None)
+        first, *added = cluster.nodes
+        first.overrides.append(f"controller.quorum.voters={cluster.voters.split(',')[0]}")
+        first.start()
+        first.stop()
+        first.overrides.pop()
+        start_together(added)
+        first.start()
+        wait_until(lambda: b"second cluster" in cli(first, "cluster", "health", check=False).stdout)
+        for node in cluster.nodes:
+            self.assertEqual(cli(node, "cluster", "health", check=False).returncode, 1)
 
     def test_a_decommissioned_voter_has_to_keep_running(self):
         cluster = self.enterContext(LocalCluster(1))

@@ -34,7 +34,7 @@ class Guards(unittest.TestCase):
     def refused(self, words, why):
         done = cli(self.broker, *words.split(), check=False)
         self.assertEqual(done.returncode, 1, words)
-        self.assertIn(why, done.stderr.decode())
+        self.assertIn(why, (done.stdout + done.stderr).decode())
 
     def test_a_protected_topic_keeps_its_records(self):
         self.connect(self.enterContext(Broker()))
@@ -57,6 +57,21 @@ class Guards(unittest.TestCase):
         self.assertIn(b"kept", self.wire.fetch("t", 0, 0)[2])
         self.assertEqual(self.alter((TOPIC, "t", {"ottla.deletion.protection": "false"})), [True])
         cli(self.broker, "topic", "delete", "t")
+
+    def test_a_protected_topic_gets_no_unclean_leader(self):
+        cluster = self.enterContext(LocalCluster(1))
+        self.broker, complete, stale = cluster, cluster.join(), cluster.join()
+        wire = self.enterContext(contextlib.closing(Connection(cluster.nodes[0].port)))
+        configs = [{"name": name, "value": value} for name, value in (PROTECTED | {"min.insync.replicas": "1"}).items()]
+        wire.succeed("CreateTopics", 7, {"topics": [{"name": "t", "num_partitions": -1, "replication_factor": -1,
+                                                     "assignments": [{"broker_ids": [2, 3]}], "configs": configs}]})
+        stale.stop()
+        cli(cluster, "produce", "t", stdin=b"kept\n")
+        complete.stop()
+        stale.start()
+        self.refused("topic elect-leaders t --unclean", "ottla.deletion.protection")
+        complete.start()
+        self.assertEqual(cli(cluster, "consume", "t", "--from-beginning", "--max-messages", "1").stdout, b"kept\n")
 
     def test_a_dedicated_controller_does_not_take_its_own_file_for_the_brokers(self):
         cluster = LocalCluster(1)

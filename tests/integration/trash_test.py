@@ -174,6 +174,22 @@ class OneNode(Case):
             write("live")
         wait_until(lambda: not folders(node))
 
+    def test_the_trash_gives_way_before_the_balancer_relieves_a_disk(self):
+        cluster = LocalCluster(1)
+        node = cluster.nodes[0]
+        with mock.patch("disk_full_test.SIZE", 512 << 20):
+            node.data = f"{self.enterContext(small_disk())}/data"
+        node.overrides += [f"log.dirs={node.data}", "default.replication.factor=1", "ottla.shards=1"]
+        self.enterContext(cluster)
+        fill(node)
+        delete(node)
+        cluster.join()
+        self.assertEqual(trash(node, "complete"), [(True,)])
+        space = shutil.disk_usage(node.data)
+        limit = f"ottla.balancer.disk.max.percent={100 * space.used // space.total + 4}"
+        cli(node, "config", "alter", "brokers", "--set", "ottla.balancer.mode=full", "--set", limit)
+        wait_until(lambda: not folders(node))
+
     def test_a_start_on_a_full_disk_takes_space_from_the_trash(self):
         node = self.on_small_disk()
         create(node, "orders", [])

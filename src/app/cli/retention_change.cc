@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/common/output.h"
+#include "base/retention_limit.h"
 #include "base/settings/topic.h"
 
 namespace ottla::app {
@@ -23,24 +24,16 @@ std::string retention_span(int64_t ms) {
     return fmt::format("{} ms", ms);
 }
 
-/// INT64_MAX if the topic has no such limit, or does not use the policy that applies it.
-int64_t retention_limit(const TopicOverrides& values, std::string_view policy, TopicNumberKey key) {
-    const Settings defaults;
-    const int64_t limit = topic_number(defaults, values, key);
-    const bool applies =
-        topic_text(defaults, values, topic_setting::kCleanupPolicy).contains(policy);
-    return applies && limit >= 0 ? limit : INT64_MAX;
-}
-
 }  // namespace
 
 std::string data_deleted_by(std::string_view key,
                             const TopicOverrides& before,
                             const TopicOverrides& after) {
+    const Settings defaults;
     const auto lowered = [&](std::string_view policy,
                              TopicNumberKey setting) -> std::optional<int64_t> {
-        const int64_t old_limit = retention_limit(before, policy, setting);
-        const int64_t limit = retention_limit(after, policy, setting);
+        const int64_t old_limit = retention_limit(policy, setting, defaults, before);
+        const int64_t limit = retention_limit(policy, setting, defaults, after);
         const bool is_cause =
             key == std::string_view(setting) || (key == "cleanup.policy" && old_limit == INT64_MAX);
         return is_cause && limit < old_limit ? std::optional(limit) : std::nullopt;

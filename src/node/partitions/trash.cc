@@ -53,6 +53,8 @@ Trash::Trash(const broker::Services& services, Logger& log)
     : services_(services),
       runtime_(services.ports.runtime),
       log_(log),
+      size_(services.metrics.gauge("ottla_trash_logs",
+                                   "Logs that this broker keeps in its trash, or has set aside.")),
       changed_(runtime_),
       background_(runtime_) {}
 
@@ -286,6 +288,7 @@ Task<> Trash::run() {
             const Duration until_pressed = std::chrono::milliseconds(left / kMaxBytesPerMs);
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
+        size_.set(std::ssize(entries_));
         const Instant next =
             entries_.empty() ? kNever : std::min(next_check_, runtime_.now() + interval);
         if (!is_check_due_) (void)co_await background_.wait(changed_, next);

@@ -18,6 +18,7 @@
 #include "base/trash_state.h"
 #include "contracts/node_view.h"
 #include "node/partitions/partition_work.h"
+#include "ottla/metrics.h"
 #include "storage/directory/kept_log.h"
 
 namespace ottla::node {
@@ -88,6 +89,7 @@ private:
     const broker::Services& services_;
     Runtime& runtime_;
     Logger& log_;
+    Gauge& size_;
     metadata::ImagePtr image_;
     /// By path.
     std::map<std::string, Uuid> directories_;
