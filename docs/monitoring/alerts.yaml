@@ -111,6 +111,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"
+      - alert: OttlaQueueLate
+        expr: max by (job, group, topic) (ottla_share_late_seconds) >= 5
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Group {{ $labels.group }} does not get records of {{ $labels.topic }} that are due"
       - alert: OttlaUncleanElection
         expr: sum by (job) (increase(ottla_unclean_leader_elections_total[15m])) > 0
         labels: {severity: page}

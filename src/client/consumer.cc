@@ -70,7 +70,8 @@ Status append_records(const BatchView& batch,
                        .timestamp = record.timestamp,
                        .key = text_of(record.key),
                        .value = text_of(record.value),
-                       .timestamp_type = batch.timestamp_type()});
+                       .timestamp_type = batch.timestamp_type(),
+                       .leader_epoch = batch.leader_epoch()});
         for (const RecordHeader& header : record.headers) {
             out.back().headers.push_back({std::string(header.key), text_of(header.value)});
         }

@@ -33,6 +33,7 @@ struct ConsumedRecord {
     int16_t delivery_count = 0;  ///< in a share group
     /// Only after Consumer::mark_transactions.
     TransactionOutcome transaction = TransactionOutcome::committed;
+    LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
 /// Appends the records of a fetched batch that are at or above `from`. A control batch has none.

@@ -136,8 +136,9 @@ replication::PartitionConfig partition_config(const Settings& settings,
         const bool deletes =
             retention >= 0 &&
             topic_text(settings, overrides, topic_setting::kCleanupPolicy).contains("delete");
-        config.rules.max_delivery_delay_ms = std::min(
-            number(topic_setting::kOttlaDeliveryMaxDelayMs), deletes ? retention : INT64_MAX);
+        if (deletes) config.rules.retention_ms = retention;
+        config.rules.max_delivery_delay_ms =
+            std::min(number(topic_setting::kOttlaDeliveryMaxDelayMs), config.rules.retention_ms);
     }
     config.rules.key_subject =
         subject_strategy(settings, overrides, topic_setting::kKeySchemaValidation,

@@ -22,6 +22,18 @@ struct DeliveryTimes {
     WallTime expires_at = kNoExpiry;
     /// The name of a header that was ignored for its value, or empty.
     std::string_view malformed;
+
+    /// The name of a header whose value is more likely a duration, seconds, microseconds or nanoseconds, or empty.
+    /// A delivery time near 0 stands for "at once", and an expiry near the maximum for "never".
+    [[nodiscard]] std::string_view in_wrong_unit() const {
+        constexpr WallTime kYear1973{100'000'000'000};
+        constexpr WallTime kYear33658{1'000'000'000'000'000};
+        constexpr WallTime kMaxSafeInteger{9'007'199'254'740'991};  // Of JavaScript.
+        if (deliver_at >= WallTime{1000} && deliver_at < kYear1973) return kDeliverAtHeader;
+        const bool is_never = expires_at == kMaxSafeInteger || expires_at > WallTime{INT64_MAX / 2};
+        const bool is_time = expires_at >= kYear1973 && expires_at < kYear33658;
+        return is_never || is_time ? std::string_view() : kExpiresAtHeader;
+    }
 };
 
 inline DeliveryTimes delivery_times(const RecordHeaders& headers) {

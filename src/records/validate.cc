@@ -149,10 +149,21 @@ private:
         if (!times.malformed.empty()) {
             refuse(index, fmt::format("header {} must be milliseconds since 1970 in ASCII digits",
                                       times.malformed));
+        } else if (const std::string_view name = times.in_wrong_unit(); !name.empty()) {
+            refuse(index, fmt::format("header {} must be milliseconds since 1970, such as {}; its "
+                                      "value looks like a duration or another unit",
+                                      name, now_.value()));
         } else if (delay > *rules_.max_delivery_delay_ms) {
             refuse(index, fmt::format("header {} is {} ms ahead, but ottla.delivery.max.delay.ms "
                                       "and retention.ms allow {} ms",
                                       kDeliverAtHeader, delay, *rules_.max_delivery_delay_ms));
+        } else if (delay > 0 && rules_.timestamp_type == TimestampType::create_time &&
+                   record.timestamp.value() >= 0 &&
+                   times.deliver_at.value() - record.timestamp.value() > rules_.retention_ms) {
+            refuse(index, fmt::format("header {} is more than retention.ms ({}) after the record's "
+                                      "timestamp, so the record could be deleted before it is due; "
+                                      "use a current timestamp, or LogAppendTime",
+                                      kDeliverAtHeader, rules_.retention_ms));
         } else if (times.deliver_at >= times.expires_at) {
             refuse(index,
                    fmt::format("header {} must be after {}", kExpiresAtHeader, kDeliverAtHeader));

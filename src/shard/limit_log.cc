@@ -76,7 +76,7 @@ constexpr std::array<Row, kLimits> kRows = {{
      "a share group has {} unfinished records in a partition, so later ones are delivered late "
      "(ottla.share.max.unfinished.records)"},
     {share_waiting_memory, "share_waiting_memory", warning,
-     "waiting records fill this shard's {} bytes, so share groups look only 100 records ahead "
+     "waiting records fill this shard's {} bytes, so share groups get equal parts of them "
      "(ottla.share.waiting.bytes)"},
     {client_quota, "client_quota", info,
      "a client has exceeded its quota and is throttled"},

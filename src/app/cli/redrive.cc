@@ -20,6 +20,7 @@
 #include "client/consumer.h"
 #include "client/groups.h"
 #include "client/producer.h"
+#include "records/dead_letter_origin.h"
 #include "records/delivery_headers.h"
 
 namespace ottla::app {
@@ -66,18 +67,40 @@ Task<Status> append_all(Session session,
     co_return Status();
 }
 
-/// The original is preferred, because a dead letter lacks its headers. Nothing if neither has the record.
+/// Nothing for a dead letter that Kafka or Ottla 0.3 wrote.
+std::optional<DeadLetterOrigin> origin_of(const ConsumedRecord& letter) {
+    return DeadLetterOrigin::parse(letter_header(letter, DeadLetterOrigin::kHeader));
+}
+
+/// Null if it is gone. After a truncation, or in a topic that was created again, another record has its offset.
+const ConsumedRecord* find_original(const ConsumedRecord& letter,
+                                    Offset offset,
+                                    const Uuid& topic_id,
+                                    const std::vector<ConsumedRecord>& records) {
+    constexpr int64_t kMaxClockSkewMs = 3'600'000;
+    const auto found = std::ranges::lower_bound(records, offset, {}, &ConsumedRecord::offset);
+    if (found == records.end() || found->offset != offset) return nullptr;
+    bool is_same = found->timestamp.value() - kMaxClockSkewMs <= letter.timestamp.value();
+    if (const auto origin = origin_of(letter)) {
+        is_same = origin->topic_id == topic_id && found->leader_epoch <= origin->leader_epoch;
+    } else if (letter.key || letter.value) {
+        is_same = letter.key == found->key && letter.value == found->value;
+    }
+    return is_same ? &*found : nullptr;
+}
+
+bool has_same_copy(const ConsumedRecord& one, const ConsumedRecord& other) {
+    return one.key == other.key && one.value == other.value;
+}
+
+/// The original is preferred, because a dead letter lacks its headers. Nothing if neither has a committed record.
 std::optional<client::RecordToSend> recover_record(const ConsumedRecord& letter,
                                                    const ConsumedRecord* original) {
-    // If the topic was created again, another record has that offset.
-    constexpr int64_t kMaxClockSkewMs = 3'600'000;
-    const bool has_copy = letter.key || letter.value;
-    const bool is_same =
-        original != nullptr &&
-        (has_copy ? letter.key == original->key && letter.value == original->value
-                  : original->timestamp.value() - kMaxClockSkewMs <= letter.timestamp.value());
-    if (!is_same && !has_copy) return std::nullopt;
-    if (!is_same) return client::RecordToSend{letter.key, letter.value};
+    if (original == nullptr) {
+        const bool was_open = origin_of(letter).value_or(DeadLetterOrigin()).was_open;
+        if (was_open || (!letter.key && !letter.value)) return std::nullopt;
+        return client::RecordToSend{letter.key, letter.value};
+    }
     client::RecordToSend record{original->key, original->value, original->headers};
     std::erase_if(record.headers, [](const client::Header& header) {
         return header.key == kDeliverAtHeader || header.key == kExpiresAtHeader;
@@ -86,15 +109,17 @@ std::optional<client::RecordToSend> recover_record(const ConsumedRecord& letter,
 }
 
 /// A share group reads uncommitted records by default. Sent again, they would be committed.
-Result<bool> is_aborted(const TopicPartition& source, std::span<const ConsumedRecord> original) {
+Result<bool> is_aborted(const TopicPartition& source,
+                        const ConsumedRecord& letter,
+                        const ConsumedRecord* original) {
     using enum client::TransactionOutcome;
-    if (original.empty()) return false;
-    if (original.front().transaction != open) return original.front().transaction == aborted;
+    if (original == nullptr) return origin_of(letter).value_or(DeadLetterOrigin()).is_aborted;
+    if (original->transaction != open) return original->transaction == aborted;
     return fail(
         ErrorCode::concurrent_transactions,
         fmt::format("the outcome of the transaction at offset {} of {}-{} is not known yet: try "
                     "again later",
-                    original.front().offset.value(), source.topic, source.partition.value()));
+                    original->offset.value(), source.topic, source.partition.value()));
 }
 
 class Redrive final : public Command {
@@ -126,7 +151,8 @@ public:
             ErrorCode::offset_out_of_range,
             fmt::format(
                 "{} record(s) cannot be sent back: their partition is gone, or they are deleted "
-                "and their dead letters have no copy (errors.deadletterqueue.copy.record.enable)",
+                "and their dead letters have no copy (errors.deadletterqueue.copy.record.enable), "
+                "or only one from an open transaction",
                 missing));
     }
 
@@ -135,8 +161,8 @@ private:
         int64_t records = 0;
         int64_t missing = 0;
     };
-    /// By the offset of the original, so a repeated dead letter counts once.
-    using Letters = std::map<Offset, ConsumedRecord>;
+    /// By the offset of the original.
+    using Letters = std::multimap<Offset, ConsumedRecord>;
 
     [[nodiscard]] std::string progress_group() const { return group + ".redrive"; }
 
@@ -221,6 +247,8 @@ private:
         }
         const std::optional<LogRange>& range = ranges.begin()->second;
         if (!range) co_return offline(source);
+        CO_TRY(const client::Topic found,
+               co_await session.client.topic(source.topic, false, session.deadline()));
         client::Consumer consumer(session.client, source.topic, 256 * 1024);
         consumer.mark_transactions();
         for (auto next = letters.begin(); next != letters.end();) {
@@ -232,13 +260,22 @@ private:
                 end = consumer.positions().begin()->second;
             }
             std::vector<client::RecordToSend> records;
+            const ConsumedRecord* previous = nullptr;
             do {
-                const auto same =
-                    std::ranges::equal_range(originals, next->first, {}, &ConsumedRecord::offset);
-                CO_TRY(const bool is_skipped, is_aborted(source, same));
+                const auto& [offset, letter] = *next;
+                const ConsumedRecord* const original =
+                    find_original(letter, offset, found.id, originals);
+                // A leader change can repeat a dead letter.
+                const bool is_repeated =
+                    next != letters.begin() && std::prev(next)->first == offset &&
+                    original == previous &&
+                    (original != nullptr || has_same_copy(std::prev(next)->second, letter));
+                previous = original;
+                if (is_repeated) continue;
+                CO_TRY(const bool is_skipped, is_aborted(source, letter, original));
                 aborted_ += is_skipped ? 1 : 0;
                 if (is_skipped) continue;
-                auto record = recover_record(next->second, same.empty() ? nullptr : &same.front());
+                auto record = recover_record(letter, original);
                 counts.missing += record ? 0 : 1;
                 if (record) records.push_back(*std::move(record));
             } while (++next != letters.end() && next->first < end);

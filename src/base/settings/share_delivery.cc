@@ -43,8 +43,8 @@ constexpr Setting kShareDeliveryRows[] = {
      "How often a share coordinator deletes the records of __share_group_state that newer "
      "snapshots have replaced."},
     {kOttlaShareWaitingBytes, int64, "67108864", "0..", kStatic,
-     "The memory for the times and keys of unfinished records in queues. When it is full, a group "
-     "tracks only 100 records of a partition."},
+     "The memory for the times and keys of unfinished records in queues. When it is full, groups "
+     "get equal parts. Unless it is set, a node with less than 1 GiB uses less."},
     {"share.coordinator.append.linger.ms",
      int32,
      "-1",

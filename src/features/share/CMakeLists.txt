@@ -1,5 +1,5 @@
 ottla_module(share_queue
-    UNIT queue/queue_batches.cc queue/queue_window.cc)
+    UNIT queue/queue_batches.cc queue/queue_memory.cc queue/queue_window.cc)
 # The work of the rest is per request and per batch, never per record.
 ottla_module(share PROTOCOL COLD
     UNIT delivery/dead_letters.cc delivery/share_partition.cc delivery/share_partition_read.cc

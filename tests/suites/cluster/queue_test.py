@@ -82,7 +82,7 @@ class Queues(unittest.TestCase):
                     self.assertEqual(order, sorted(order))
         wait_for(
             lambda: (
-                len({line for line in read_topic(cluster, LETTERS, "%h") if line.endswith("=expired")})
+                len({line.split(",ottla-")[0] for line in read_topic(cluster, LETTERS, "%h") if "=expired," in line})
                 == len(groups) * len(tens)
             ),
             "dead letters",

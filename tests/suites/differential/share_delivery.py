@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios about the share coordinator, share sessions and the delivery of records to share groups."""
 
+import re
+
+import wire
 from fixtures import GROUP, Producer, Topic
 from share_fixtures import ACCEPT, GAP, NO_RECORDS, REJECT, RELEASE, RENEW, ShareGroup, ShareSession, acks
 
@@ -98,6 +101,16 @@ def share_delivery(s):
         s.ask(level, "ShareFetch", ShareSession(ShareGroup(s, topic, {"share.isolation.level": level})).fetch())
 
 
+def without_origin(data):
+    """Batches of one dead letter each, without the seventh header, which only Ottla writes."""
+    while data:
+        size = 12 + int.from_bytes(data[8:12])
+        letter = re.sub(rb"(?s)\x0e(.__dlq.errors.topic.*).ottla-origin.[-\w]{22}:0$", b"\x0c\\1", data[63:size])
+        rest = data[12:61] + wire.varint(len(letter)) + letter
+        yield data[:8] + len(rest).to_bytes(4) + rest
+        data = data[size:]
+
+
 def share_dead_letters(s):
     topic = Topic(s, batches=1)
     letters = Topic(s, 1, {"errors.deadletterqueue.group.enable": "true"})
@@ -115,7 +128,10 @@ def share_dead_letters(s):
             letters.list_offsets(),
             lambda response, count=count: response["topics"][0]["partitions"][0]["offset"] == count,
         )
-    s.ask("keys, values and headers", "Fetch", letters.fetch())
+    response = s.prepare("Fetch", letters.fetch())
+    [partition] = response["responses"][0]["partitions"]
+    partition["records"] = b"".join(without_origin(partition["records"]))
+    s.record("keys, values and headers", "Fetch", s.ranges["Fetch"][1], response)
     for name in ("__internal", "no-prefix", "share- /"):
         setting = {"name": "errors.deadletterqueue.topic.name", "value": name}
         resource = {"resource_type": GROUP, "resource_name": s.fresh(), "configs": [setting]}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provokes each alert on real nodes, applies the remedy of docs/ALERTS.md, and sees the alert end."""
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -310,6 +311,25 @@ class Runbooks(unittest.TestCase):
         cli(node, *consume)
         recording.record(2)
         recording.expect_quiet("OttlaGroupFallsBehind")
+        recording.verify()
+
+    def test_long_delays_make_a_queue_late(self):
+        node = self.node("share.coordinator.state.topic.num.partitions=1", "offsets.topic.num.partitions=1")
+        cli(node, "topic", "create", "t", "--partitions", "1", "--config", "ottla.delivery.headers.enable=true")
+        alter = (node, "config", "alter", "group", "g", "--set")
+        cli(*alter, "share.auto.offset.reset=earliest", "--set", "ottla.share.max.unfinished.records=100")
+        cli(node, "produce", "t", "--deliver-at", "1h", stdin=b"later\n" * 200)
+        cli(node, "produce", "t", stdin=b"now\n")
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        consumed = pool.submit(cli, node, "consume", "t", "--share", "--group", "g", "--max-messages", "1")
+        wait_until(lambda: total(node, "ottla_share_late_seconds") >= 5)
+        recording = Recording(node)
+        recording.record(4)
+        recording.expect("OttlaQueueLate")
+        cli(*alter, "ottla.share.max.unfinished.records=1000")
+        self.assertEqual(consumed.result().stdout, b"now\n")
+        recording.record(7)
+        recording.expect_quiet("OttlaQueueLate")
         recording.verify()
 
     def test_logins_fail_and_access_is_denied(self):

@@ -123,7 +123,7 @@ Task<GroupStartOffsets> describe_start_offsets(GroupContext context, RequestedGr
     EndOffsets::Keys keys;
     for (const auto& [key, partitions] : places) keys.push_back(key);
     broker::ShareStateDriver& driver = context.feature().share_state();
-    const auto states = co_await driver.client().read_summary(request.group_id, keys);
+    const auto states = co_await driver.read_progress(request.group_id, keys);
     const Ends ends = co_await driver.end_offsets().of(std::move(keys));
     for (const broker::ShareStateResult& state : states) {
         for (PartitionStartOffset* partition : places.at(state.partition))

@@ -114,12 +114,30 @@ Task<std::vector<GroupPosition>> ShareStateDriver::positions(PartitionsByGroup p
     co_return positions_;
 }
 
+Task<ShareStateClient::Results> ShareStateDriver::read_progress(std::string group,
+                                                                std::vector<PartitionKey> keys) {
+    auto results = co_await client_.read_summary(std::move(group), std::move(keys));
+    server::EndOffsets::Epochs epochs;
+    for (const ShareStateResult& one : results) {
+        if (one.log_epoch != kNoLeaderEpoch) epochs.emplace(one.partition, one.log_epoch);
+    }
+    const auto ends = co_await end_offsets_.of_epochs(std::move(epochs));
+    for (ShareStateResult& one : results) {
+        const auto end = ends.find(one.partition);
+        if (end == ends.end()) continue;
+        one.start_offset = std::min(one.start_offset, end->second);
+        one.delivery_complete_count = static_cast<int32_t>(
+            std::min<int64_t>(one.delivery_complete_count, end->second - one.start_offset));
+    }
+    co_return results;
+}
+
 Task<> ShareStateDriver::refresh_positions(PartitionsByGroup partitions) {
     const Gate::Pass inside = running_.enter();
     std::vector<GroupPosition> positions;
     for (const auto& [group, keys] : partitions) {
         if (running_.is_closed()) break;
-        const auto results = co_await client_.read_summary(group, keys);
+        const auto results = co_await read_progress(group, keys);
         for (const ShareStateResult& one : results) {
             const metadata::TopicPtr topic = metadata_.image().topic(one.partition.topic_id);
             if (!topic || one.error != ErrorCode::none || one.start_offset.value() < 0) continue;

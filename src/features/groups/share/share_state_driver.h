@@ -34,8 +34,10 @@ public:
     Task<Result<Plan>> apply(PartitionKey key, Change change);
     /// See GroupReporter::activity.
     Task<std::vector<GroupPosition>> positions(PartitionsByGroup partitions);
+    /// ShareStateClient::read_summary, without the progress in records that a log has lost since.
+    Task<ShareStateClient::Results> read_progress(std::string group,
+                                                  std::vector<PartitionKey> keys);
 
-    [[nodiscard]] ShareStateClient& client() const { return client_; }
     [[nodiscard]] server::EndOffsets& end_offsets() { return end_offsets_; }
     Task<> close();
 

@@ -220,6 +220,7 @@ Task<StateClient::Results> StateClient::call_all(std::vector<StateRequest> reque
             result.leader_epoch = states[i]->leader_epoch;
             result.start_offset = states[i]->start;
             result.delivery_complete_count = states[i]->complete_count;
+            result.log_epoch = states[i]->log_epoch;
         } else {
             result.error = states[i].error().code;
             result.message = states[i].error().detail;

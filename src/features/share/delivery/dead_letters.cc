@@ -6,7 +6,6 @@
 #include "base/settings/share_delivery.h"
 #include "base/settings/topic.h"
 #include "config/node_facts.h"
-#include "features/share/state/dead_letter_batch.h"
 #include "protocol/create_topics.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
@@ -33,6 +32,7 @@ DeadLetters::DeadLetters(const broker::Services& services)
     : services_(services), client_(services) {}
 
 Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
+                                        LeaderEpoch leader_epoch,
                                         GroupOptions options,
                                         std::span<const DeadRecord> records) {
     CO_TRY(const metadata::TopicPtr topic, co_await find_topic(options.dead_letter_topic));
@@ -47,7 +47,8 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
                             .now = services_.ports.runtime.wall_time(),
                             .max_bytes = static_cast<size_t>(
                                 topic_number(settings, own, topic_setting::kMaxMessageBytes)),
-                            .max_decompressed_bytes = services_.node.memory.decompressed_bytes};
+                            .max_decompressed_bytes = services_.node.memory.decompressed_bytes,
+                            .origin = {source_topic->id, leader_epoch}};
     if (options.copies_dead_records) {
         CO_TRY(params.originals, co_await read_originals(source.partition, records.front().offset));
     }
@@ -62,9 +63,9 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
         if (!is_size_error(error.code) && error.code != ErrorCode::invalid_record)
             co_return std::unexpected(error);
         // The topic refuses the content: try one record, and then its headers alone.
-        if (count == 1 && params.originals.empty())
+        if (count == 1 && params.originals.batches().empty())
             co_return fail(ErrorCode::invalid_record, error.detail);
-        if (count == 1) params.originals = Buffer();
+        if (count == 1) params.originals = {};
         records = records.first(1);
     }
 }
@@ -109,20 +110,22 @@ Task<Status> DeadLetters::create_topic(std::string name) {
     co_return Status();
 }
 
-Task<Result<Buffer>> DeadLetters::read_originals(PartitionKey source, Offset from) {
+Task<Result<Originals>> DeadLetters::read_originals(PartitionKey source, Offset from) {
     replication::Partition* const partition = services_.partitions.find(source);
     if (partition == nullptr) co_return std::unexpected(services_.partitions.why_missing(source));
+    const bool is_stable = from < partition->look({.from = from, .committed = true}).readable_end;
     const replication::FetchAsk params{.from = from,
                                        .max_bytes = kOriginalsBytes,
                                        .at_least_one = true,
+                                       .committed = is_stable,
                                        .use = storage::ReadUse::internal};
-    const replication::FetchAnswer read = co_await partition->fetch(params);
+    replication::FetchAnswer read = co_await partition->fetch(params);
     if (read.error == ErrorCode::offset_out_of_range || read.error == ErrorCode::corrupt)
-        co_return Buffer();
+        co_return Originals();
     if (read.error != ErrorCode::none || from >= read.readable_end) {
         co_return fail(ErrorCode::offset_not_available, "the original record cannot be read now");
     }
-    co_return read.records.flatten();
+    co_return Originals{LogPiece(from, std::move(read.records), read.aborted), is_stable};
 }
 
 }  // namespace ottla::share

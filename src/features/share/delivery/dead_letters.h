@@ -3,6 +3,7 @@
 // (KIP-1191), with acks=all and at least once.
 #pragma once
 
+#include "features/share/state/dead_letter_batch.h"
 #include "features/share/state/group_options.h"
 #include "ottla/metrics.h"
 #include "shard/topic_client.h"
@@ -17,6 +18,7 @@ public:
     /// how many it has. With invalid_config the topic takes no dead letters, and with
     /// invalid_record it refuses the first one. Other errors may pass.
     Task<Result<size_t>> write(const ShareKey& source,
+                               LeaderEpoch leader_epoch,
                                GroupOptions options,
                                std::span<const DeadRecord> records);
 
@@ -26,7 +28,7 @@ private:
     Task<Result<metadata::TopicPtr>> find_topic(std::string name);
     Task<Status> create_topic(std::string name);
     /// Whole batches from `from` on; empty if the record is deleted or damaged.
-    Task<Result<Buffer>> read_originals(PartitionKey source, Offset from);
+    Task<Result<Originals>> read_originals(PartitionKey source, Offset from);
 
     const broker::Services& services_;
     broker::TopicClient client_;

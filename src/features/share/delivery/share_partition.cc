@@ -82,6 +82,8 @@ bool SharePartition::refresh() {
         close({ErrorCode::not_leader_or_follower, "this broker no longer leads the partition"});
         return false;
     }
+    log_epoch_ = partition->leadership().epoch;
+    log_end_ = partition->log().log_end();
     const broker::MetadataView& metadata = services_.shard.metadata;
     if (std::exchange(options_image_end_, metadata.image().end) != metadata.image().end) {
         set_options(group_options(metadata.settings(), metadata.image(), key_.group,
@@ -138,6 +140,13 @@ void SharePartition::react() {
         warn(fmt::format(
             "retention, DeleteRecords or compaction has removed {} unfinished records so far",
             counters_.deleted));
+    }
+    if (now >= next_warning_ && late_seconds() >= broker::kLateQueueSeconds &&
+        !queue_->has_capacity()) {
+        warn(fmt::format("it is {} s late, because waiting records use up {}", late_seconds(),
+                         queue_->lacks_memory() && !queue_->is_full()
+                             ? "its part of ottla.share.waiting.bytes"
+                             : "ottla.share.max.unfinished.records"));
     }
     start_ = window_->start();
     finished_end_ = start_ + window_->complete_count();
@@ -236,6 +245,11 @@ Status SharePartition::acknowledge(const SessionMember& member, std::span<const 
     const auto known = members_.find(member.id);
     TRY_STATUS(window_->acknowledge(known == members_.end() ? Holder() : known->second.holder,
                                     ranges, last_used_));
+    for (const AckRange& range : ranges) {
+        if (known == members_.end() || range.type == AckType::renew) continue;
+        int64_t& held = known->second.held;
+        held -= std::min(held, range.end - range.first);
+    }
     react();
     return {};
 }
@@ -262,6 +276,12 @@ void SharePartition::report(std::vector<broker::ShareDelivery>& deliveries) cons
     deliveries.back().waiting_retry = queue_->count(QueueWindow::Place::retry);
     deliveries.back().waiting_delay = queue_->count(QueueWindow::Place::delay);
     deliveries.back().waiting_key = queue_->count(QueueWindow::Place::key);
+    deliveries.back().late_seconds = late_seconds();
+}
+
+int64_t SharePartition::late_seconds() const {
+    if (queue_ == nullptr || attached_ == 0) return 0;
+    return std::chrono::floor<std::chrono::seconds>(queue_->lateness()).count();
 }
 
 void SharePartition::warn(std::string_view what) {

@@ -40,7 +40,7 @@ struct DeliveryServices {
     Counter& dropped_dead_letters;
     /// How many more share partitions may keep records that were read ahead.
     size_t free_read_buffers = 0;
-    std::shared_ptr<QueueMemory> queue_memory = std::make_shared<QueueMemory>();
+    std::shared_ptr<QueueMemory> queue_memory;
     /// The broker is about to stop, so no record is acquired any more.
     bool is_draining = false;
 };
@@ -96,6 +96,8 @@ public:
                          FetchBudget& budget,
                          Acquisition& taken,
                          Chain& records);
+    /// When a fetch of the member has to return, so that it can send the acknowledgements that other records wait for.
+    [[nodiscard]] Instant acknowledge_by(const SessionMember& member) const;
     void cancel(const Acquisition& taken);
     /// Fetches that take any amount are woken one at a time, in order. The others hear of every change.
     void park(ParkedFetch& fetch, bool has_min_bytes);
@@ -105,6 +107,9 @@ private:
         Holder holder;
         uint64_t generation = 0;
         bool is_attached = false;
+        /// An upper bound: expired locks are not subtracted.
+        int64_t held = 0;
+        Instant acquired_at;
     };
 
     void gained(replication::FetchWatch& watch, size_t bytes) override;
@@ -119,6 +124,8 @@ private:
     Task<Result<StoredState>> call_coordinator(StateOperation operation, StoredState state);
     Task<> load();
     Task<Result<StoredState>> read_state();
+    /// Forgets what the state says of offsets that the log has lost since, as in an unclean election.
+    Task<Result<StoredState>> rewind_to_log(StoredState stored);
     Task<Result<Offset>> initial_offset();
     Task<> write_changes();
     Task<> write_dead_letters();
@@ -129,6 +136,10 @@ private:
     /// Shows the log to the queue, piece by piece.
     Task<> index_records();
     Status index_piece(const LogPiece& piece);
+    [[nodiscard]] bool wants_preview() const;
+    Task<> preview_records();
+    [[nodiscard]] int64_t late_seconds() const;
+    [[nodiscard]] bool lacks_locks() const;
     void count_limits();
     /// Closes it after an error of the coordinator.
     void fail_with(const Error& error);
@@ -142,6 +153,8 @@ private:
     [[nodiscard]] Offset next_readable(Offset from) const;
     Task<Result<LogPiece>> read(Offset from, size_t max_bytes);
     void take_from(const LogPiece& piece, FetchBudget& budget, Acquisition& taken, Chain& records);
+    /// Finishes the acquired offsets of `batch` that have no record. False if no other one is left.
+    bool drop_gaps(const LogPiece& piece, const LogBatch& batch, Acquisition& taken);
     /// False if the shard has no read buffer left.
     bool hold_read_buffer();
     void drop_read_buffer();
@@ -150,6 +163,9 @@ private:
     Runtime& runtime_;
     const ShareKey key_;
     const LeaderEpoch leader_epoch_;
+    /// The partition's leader epoch and log end at the last `refresh`.
+    LeaderEpoch log_epoch_ = kNoLeaderEpoch;
+    Offset log_end_{0};
     int32_t state_epoch_ = 0;
     GroupOptions options_;
     Offset options_image_end_ = kNoOffset;
@@ -159,6 +175,7 @@ private:
     /// The same object, if it is a queue.
     QueueWindow* queue_ = nullptr;
     bool is_indexing_ = false;
+    bool is_previewing_ = false;
     /// The settings need another window. Nothing is acquired, and it closes when the records in flight are
     /// acknowledged, or by this time.
     std::optional<Instant> reload_by_;

@@ -20,6 +20,9 @@ constexpr int kMaxReads = 64;
 /// Of the log, decoded for a queue in one step.
 constexpr size_t kIndexBytes = 128UZ * 1024;
 constexpr Duration kIndexRetryDelay = std::chrono::seconds(1);
+/// After each kIndexBytes of a preview, which must not slow down the delivery.
+constexpr Duration kPreviewPause = std::chrono::milliseconds(10);
+constexpr Duration kMinAcknowledgeWait = std::chrono::milliseconds(1);
 
 }  // namespace
 
@@ -42,13 +45,27 @@ void SharePartition::park(ParkedFetch& fetch, bool has_min_bytes) {
     if (window_) count_limits();
 }
 
+bool SharePartition::lacks_locks() const {
+    if (window_->end() >= readable_end_) return false;
+    return queue_ != nullptr ? queue_->in_flight() >= options_.delivery.max_locks
+                             : window_->next_available(window_->end()) == kNoOffset;
+}
+
+// A session has one request at a time, and franz-go fetches again before it has acknowledged. The wait grows with the
+// time for which the records have been held, so slow work causes few requests.
+Instant SharePartition::acknowledge_by(const SessionMember& member) const {
+    if (queue_ == nullptr || queue_->in_flight() == 0) return kNever;
+    if (!options_.delivery.orders_by_key && !lacks_locks() && queue_->has_capacity()) return kNever;
+    const auto known = members_.find(member.id);
+    if (known == members_.end() || known->second.held == 0) return kNever;
+    const Instant now = runtime_.now();
+    return now + std::max(kMinAcknowledgeWait, (now - known->second.acquired_at) / 4);
+}
+
 void SharePartition::count_limits() {
     broker::LimitLog& limits = services_.shard.limits;
     const DeliveryOptions& options = options_.delivery;
-    const bool lacks_locks = queue_ != nullptr
-                                 ? queue_->in_flight() >= options.max_locks
-                                 : window_->next_available(window_->end()) == kNoOffset;
-    if (lacks_locks && window_->end() < readable_end_)
+    if (lacks_locks())
         limits.reached(broker::Limit::share_record_locks, static_cast<uint64_t>(options.max_locks));
     if (queue_ == nullptr || queue_->index_end() >= readable_end_ ||
         queue_->count(QueueWindow::Place::ready) > 0)
@@ -56,7 +73,7 @@ void SharePartition::count_limits() {
     if (queue_->is_full()) {
         limits.reached(broker::Limit::share_unfinished_records, options.max_unfinished);
     } else if (queue_->lacks_memory()) {
-        limits.reached(broker::Limit::share_waiting_memory, services_.queue_memory->max_bytes);
+        limits.reached(broker::Limit::share_waiting_memory, services_.queue_memory->max_bytes());
     }
 }
 
@@ -114,8 +131,43 @@ bool SharePartition::wants_records() const {
            queue_->index_end() < std::min(readable_end_, empty_from_);
 }
 
+bool SharePartition::wants_preview() const {
+    return queue_ != nullptr && attached_ > 0 && queue_->wants_preview() &&
+           queue_->preview_end() < std::min(readable_end_, empty_from_) &&
+           late_seconds() < broker::kLateQueueSeconds;
+}
+
 void SharePartition::start_indexing() {
+    if (queue_ == nullptr || attached_ == 0 || queue_->index_end() >= readable_end_) return;
+    if (queue_->lacks_memory() && !queue_->is_full()) {
+        queue_->request_memory(readable_end_);
+        check_at(runtime_.now() + QueueMemory::kRebalanceInterval);
+        if (!parked_.empty()) count_limits();
+    }
     if (wants_records() && !std::exchange(is_indexing_, true)) spawn(index_records());
+    if (!wants_preview()) return;
+    // Without delivery headers, every record is due.
+    if (!options_.delivery.obeys_headers) return queue_->preview(readable_end_ + -1, WallTime{0});
+    if (!std::exchange(is_previewing_, true)) spawn(preview_records());
+}
+
+Task<> SharePartition::preview_records() {
+    while (refresh() && wants_preview()) {
+        const Result<LogPiece> piece = co_await read(queue_->preview_end(), kIndexBytes);
+        if (piece && queue_ != nullptr) {
+            for (const LogBatch& batch : piece->batches_from(queue_->preview_end())) {
+                const Buffer bytes = piece->bytes_of(batch);
+                if (batch.is_deliverable) {
+                    preview_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
+                                  services_.shard.node.memory.decompressed_bytes);
+                }
+                queue_->skip_preview_to(batch.end);
+            }
+        }
+        const Duration pause = piece ? kPreviewPause : kIndexRetryDelay;
+        co_await pause_until(runtime_.now() + pause);
+    }
+    is_previewing_ = false;
 }
 
 Task<> SharePartition::index_records() {
@@ -138,6 +190,8 @@ Task<> SharePartition::index_records() {
 }
 
 Status SharePartition::index_piece(const LogPiece& piece) {
+    // The queue may have given up records during the read.
+    if (!piece.covers(queue_->index_end())) return {};
     for (const LogBatch& batch : piece.batches_from(queue_->index_end())) {
         if (!queue_->has_capacity()) break;
         if (!batch.is_deliverable) queue_->skip_to(batch.end);
@@ -149,13 +203,27 @@ Status SharePartition::index_piece(const LogPiece& piece) {
     return {};
 }
 
+bool SharePartition::drop_gaps(const LogPiece& piece, const LogBatch& batch, Acquisition& taken) {
+    if (!batch.has_gaps || services_.shard.node.faults.planted("deliver-compacted-offsets"))
+        return true;
+    const Buffer bytes = piece.bytes_of(batch);
+    const std::vector<AckRange> gaps =
+        take_gaps(BatchView(bytes.span()), taken.ranges, services_.shard.codecs,
+                  services_.shard.node.memory.decompressed_bytes);
+    const Status finished = window_->acknowledge(taken.holder, gaps, runtime_.now());
+    CHECK(finished.has_value(), "a member holds what it has just acquired");
+    const auto left = std::ranges::upper_bound(taken.ranges, batch.first, {}, &AcquiredRange::end);
+    return left != taken.ranges.end() && left->first < batch.end;
+}
+
 void SharePartition::take_from(const LogPiece& piece,
                                FetchBudget& budget,
                                Acquisition& taken,
                                Chain& records) {
     if (taken.ranges.empty()) taken.lock_end = runtime_.now() + options_.delivery.lock_duration;
     const std::span<const LogBatch> batches = piece.batches_from(taken.cursor);
-    const std::vector<size_t> needed = window_->acquire(batches, budget, taken);
+    std::vector<size_t> needed = window_->acquire(batches, budget, taken);
+    std::erase_if(needed, [&](size_t index) { return !drop_gaps(piece, batches[index], taken); });
     if (queue_ != nullptr) {
         for (const size_t index : needed) {
             records.append(filter_batch(piece.bytes_of(batches[index]), taken.ranges,
@@ -203,6 +271,13 @@ Task<Status> SharePartition::acquire(const SessionMember& member,
         if (queue_ != nullptr && reads > 1) co_await runtime_.yield();  // Filtering decompresses.
     }
     if (read_ahead_ && !read_ahead_->covers(window_->end())) drop_read_buffer();
+    if (const auto known = members_.find(member.id); known != members_.end()) {
+        Member& own = known->second;
+        for (const AcquiredRange& range : taken.ranges) {
+            own.held = std::min(own.held + (range.end - range.first), window_->in_flight());
+            own.acquired_at = runtime_.now();
+        }
+    }
     reading_.give_back(1);
     react();
     if (!piece && taken.ranges.empty()) co_return std::unexpected(piece.error());

@@ -27,6 +27,8 @@ Task<Result<StoredState>> SharePartition::call_coordinator(StateOperation operat
                                                            StoredState state) {
     state.state_epoch = state_epoch_;
     state.leader_epoch = leader_epoch_;
+    // An operator may have set the start offset beyond the log, and then it says nothing of any record.
+    state.log_epoch = state.start <= log_end_ ? log_epoch_ : kNoLeaderEpoch;
     const StateRequest request{operation, key_, std::move(state)};
     while (!closed_by_) {
         const Instant began = runtime_.now();
@@ -64,7 +66,7 @@ Task<> SharePartition::load() {
     const TestFaults& faults = services_.shard.node.faults;
     if (options_.delivery.is_queue()) {
         auto queue = std::make_unique<QueueWindow>(*stored, options_.delivery, counters_, faults,
-                                                   services_.queue_memory);
+                                                   services_.queue_memory, key_.group);
         queue_ = queue.get();
         window_ = std::move(queue);
     } else {
@@ -76,10 +78,27 @@ Task<> SharePartition::load() {
 Task<Result<StoredState>> SharePartition::read_state() {
     CO_TRY(StoredState stored, co_await call_coordinator(StateOperation::read, StoredState()));
     state_epoch_ = stored.state_epoch;
-    if (stored.start >= Offset{0}) co_return stored;
+    if (stored.start >= Offset{0}) co_return co_await rewind_to_log(std::move(stored));
     // It is stored at once. Otherwise the next leader would skip to a later "latest".
     CO_TRY(stored.start, co_await initial_offset());
     stored.complete_count = 0;
+    refresh();
+    CO_TRY_STATUS(co_await call_coordinator(StateOperation::write, stored));
+    co_return stored;
+}
+
+Task<Result<StoredState>> SharePartition::rewind_to_log(StoredState stored) {
+    refresh();
+    if (closed_by_) co_return std::unexpected(*closed_by_);
+    if (stored.log_epoch == kNoLeaderEpoch || stored.log_epoch >= log_epoch_) co_return stored;
+    CO_TRY(const storage::EpochEnd kept,
+           led_partition()->end_of_epoch(stored.log_epoch, kNoLeaderEpoch));
+    if (kept.end < Offset{0} || !truncate_state(stored, kept.end)) co_return stored;
+    warn(fmt::format(
+        "the log has lost the records from offset {} on that the group had received; it gets "
+        "the new records at those offsets",
+        kept.end.value()));
+    stored.rewinds = true;
     CO_TRY_STATUS(co_await call_coordinator(StateOperation::write, stored));
     co_return stored;
 }
@@ -157,7 +176,7 @@ Task<> SharePartition::write_dead_letters() {
         (void)co_await wait_stored(version(), kNever);
         if (!window_) break;
         const Result<size_t> written =
-            co_await services_.dead_letters.write(key_, options_, records);
+            co_await services_.dead_letters.write(key_, log_epoch_, options_, records);
         if (!window_) break;
         const std::string topic = ottla::in_quotes(options_.dead_letter_topic);
         if (written) {

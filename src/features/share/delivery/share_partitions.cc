@@ -52,15 +52,12 @@ SharePartitions::SharePartitions(const broker::Services& services, StateClient& 
                 services.metrics.counter(
                     "ottla_share_dead_letters_dropped_total",
                     "Records archived without a dead letter because the topic was unfit."),
-                services.node.memory.read_ahead_bytes / kReadBufferCost},
+                services.node.memory.read_ahead_bytes / kReadBufferCost,
+                std::make_shared<QueueMemory>(services.node.memory.queue_bytes)},
       count_(services.metrics.gauge(
           "ottla_share_partitions",
           "Pairs of a share group and a partition that this node has in memory.")),
-      stopping_(runtime()) {
-    services_.queue_memory->max_bytes =
-        static_cast<size_t>(services.node.settings.number(setting::kOttlaShareWaitingBytes)) /
-        router().count();
-}
+      stopping_(runtime()) {}
 
 Result<replication::Partition*> SharePartitions::find_led(const PartitionKey& key) const {
     replication::Partition* const partition = services_.shard.partitions.find(key);
@@ -198,6 +195,7 @@ Task<Status> SharePartitions::park(ShardWork& work,
             if (!resolved[i] || !check_usable(*resolved[i], work, *work.partitions[i])) continue;
             if (resolved[i]->has_available())
                 available += min_bytes > 1 ? resolved[i]->available_bytes() : 1;
+            deadline = std::min(deadline, resolved[i]->acknowledge_by(*work.member));
             places[i].wake = &wake;
             resolved[i]->park(places[i], min_bytes > 1);
         }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 namespace ottla::share {
 
@@ -25,6 +26,53 @@ Status index_batch(QueueWindow& queue,
     TRY_STATUS(records.finish());
     queue.skip_to(batch.offset_end());
     return {};
+}
+
+void preview_batch(QueueWindow& queue,
+                   const BatchView& batch,
+                   Codecs& codecs,
+                   size_t max_decompressed_bytes) {
+    const auto plain = codecs.records_of(batch, max_decompressed_bytes);
+    if (!plain) return;
+    RecordIterator records(batch, *plain);
+    for (Record record; records.next(record);) {
+        const Offset offset = batch.base_offset() + record.offset_delta;
+        if (offset < batch.offset_end())
+            queue.preview(offset, delivery_times(record.headers).deliver_at);
+    }
+}
+
+std::vector<AckRange> take_gaps(const BatchView& batch,
+                                std::vector<AcquiredRange>& acquired,
+                                Codecs& codecs,
+                                size_t max_decompressed_bytes) {
+    const auto plain = codecs.records_of(batch, max_decompressed_bytes);
+    if (!plain) return {};
+    std::vector<AckRange> holes;
+    Offset next = batch.base_offset();
+    RecordIterator records(batch, *plain);
+    for (Record record; records.next(record);) {
+        const Offset offset = batch.base_offset() + record.offset_delta;
+        if (offset < next || offset >= batch.offset_end()) return {};
+        if (offset > next) holes.push_back({next, offset, AckType::gap});
+        next = offset + 1;
+    }
+    if (!records.finish()) return {};
+    if (next < batch.offset_end()) holes.push_back({next, batch.offset_end(), AckType::gap});
+
+    std::vector<AckRange> gaps;
+    for (AcquiredRange range : std::exchange(acquired, {})) {
+        for (auto hole = std::ranges::upper_bound(holes, range.first, {}, &AckRange::end);
+             hole != holes.end() && hole->first < range.end; ++hole) {
+            if (range.first < hole->first)
+                acquired.push_back({range.first, hole->first, range.deliveries});
+            gaps.push_back(
+                {std::max(range.first, hole->first), std::min(range.end, hole->end), AckType::gap});
+            range.first = gaps.back().end;
+        }
+        if (range.first < range.end) acquired.push_back(range);
+    }
+    return gaps;
 }
 
 Buffer filter_batch(Buffer batch,

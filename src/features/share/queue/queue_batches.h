@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a queue does with the records inside batches.
+// What a share partition does with the records inside batches.
 // pure
 #pragma once
 
 #include <span>
+#include <vector>
 
 #include "features/share/queue/queue_window.h"
 #include "records/codec.h"
@@ -15,6 +16,19 @@ Status index_batch(QueueWindow& queue,
                    const BatchView& batch,
                    Codecs& codecs,
                    size_t max_decompressed_bytes);
+
+/// Shows `queue` the delivery times of the records of `batch`, as far as they can be decoded.
+void preview_batch(QueueWindow& queue,
+                   const BatchView& batch,
+                   Codecs& codecs,
+                   size_t max_decompressed_bytes);
+
+/// Takes the offsets that compaction has removed from `batch` out of `acquired`, and returns them as gaps. Not every
+/// client reports a gap: the offset would then be delivered again and again, and get a dead letter.
+std::vector<AckRange> take_gaps(const BatchView& batch,
+                                std::vector<AcquiredRange>& acquired,
+                                Codecs& codecs,
+                                size_t max_decompressed_bytes);
 
 /// If less than half of `batch` is in `acquired`, a smaller batch with only those records, at the same offsets,
 /// as compaction makes it. Otherwise `batch`. Without this, n records of one key would be sent n times.

@@ -7,15 +7,26 @@
 
 namespace ottla::share {
 
+namespace {
+
+/// A busy queue is nearly empty at times. Without this, others would take its memory and lose it again.
+constexpr Duration kDemandDuration = std::chrono::seconds(30);
+
+size_t charged(size_t records) { return records - std::min(records, QueueMemory::kMinRecords); }
+
+}  // namespace
+
 QueueWindow::QueueWindow(const StoredState& stored,
                          const DeliveryOptions& options,
                          DeliveryCounters& counters,
                          const TestFaults& faults,
-                         std::shared_ptr<QueueMemory> memory)
+                         std::shared_ptr<QueueMemory> memory,
+                         std::string group)
     : options_(options),
       counters_(counters),
       faults_(faults),
       memory_(std::move(memory)),
+      group_(std::move(group)),
       index_end_(stored.start),
       acquired_end_(stored.start) {
     CHECK(stored.start >= Offset{0}, "the start offset is resolved");
@@ -25,9 +36,13 @@ QueueWindow::QueueWindow(const StoredState& stored,
         if (is_finished(range.state)) loaded_finished_ += range.end - range.first;
     }
     move_index_end(index_end_);
+    memory_->add(group_, *this);
 }
 
-QueueWindow::~QueueWindow() { memory_->bytes -= entries_.size() * QueueMemory::kRecordBytes; }
+QueueWindow::~QueueWindow() {
+    memory_->release(charged(entries_.size()));
+    memory_->remove(group_, *this);
+}
 
 void QueueWindow::configure(const DeliveryOptions& options) {
     options_ = options;
@@ -118,8 +133,12 @@ void QueueWindow::finish(Item& item) {
     const Offset offset = item.first;
     mark_changed(offset);
     free_key_when_stored(item);
+    erase(offset);
+}
+
+void QueueWindow::erase(Offset offset) {
+    if (charged(entries_.size()) > 0) memory_->release(1);
     entries_.erase(offset);
-    memory_->bytes -= QueueMemory::kRecordBytes;
 }
 
 void QueueWindow::mark_changed(Offset offset) {
@@ -144,12 +163,78 @@ void QueueWindow::set_stored(uint64_t version) {
     }
 }
 
-// The log.
+// Memory.
 
 bool QueueWindow::lacks_memory() const {
     return entries_.size() >= QueueMemory::kMinRecords &&
-           memory_->bytes + QueueMemory::kRecordBytes > memory_->max_bytes;
+           (memory_->is_full() || charged(entries_.size()) >= allowance_);
 }
+
+void QueueWindow::request_memory(Offset log_end) {
+    wanted_ = std::min(entries_.size() + static_cast<size_t>(log_end - index_end_),
+                       options_.max_unfinished);
+    wanted_until_ = now_ + kDemandDuration;
+    memory_->rebalance(now_);
+}
+
+size_t QueueWindow::demand(Instant now) const {
+    return charged(std::max(entries_.size(), now < wanted_until_ ? wanted_ : 0));
+}
+
+size_t QueueWindow::set_allowance(size_t allowance, size_t max_evictions) {
+    allowance_ = allowance;
+    size_t evicted = 0;
+    while (evicted < max_evictions && charged(entries_.size()) > allowance && evict_last())
+        ++evicted;
+    return evicted;
+}
+
+bool QueueWindow::evict_last() {
+    const auto [offset, entry] = *entries_.rbegin();
+    if (entry.place >= Place::acquired || changed_.lower_bound(offset) != changed_.end())
+        return false;
+    if (offset + 1 < index_end_) {
+        loaded_.push_front({offset + 1, index_end_, RecordState::archived, max_deliveries_});
+        loaded_finished_ += index_end_ - (offset + 1);
+    }
+    if (entry.deliveries > 0) {
+        StateRange range{offset, offset + 1, RecordState::available, entry.deliveries};
+        if (!loaded_.empty() && loaded_.front().first == range.end &&
+            loaded_.front().state == range.state &&
+            loaded_.front().deliveries == range.deliveries) {
+            range.end = loaded_.front().end;
+            loaded_.pop_front();
+        }
+        loaded_.push_front(range);
+    }
+    index_end_ = offset;
+    unread_.put_back(offset, std::max(entry.record.deliver_at, wall_));
+    keys_.erase({entry.record.key_hash, offset});
+    unlink(offset);
+    erase(offset);
+    return true;
+}
+
+// Lateness.
+
+bool QueueWindow::is_mostly_waiting() const {
+    return 2 * (count(Place::retry) + count(Place::delay) + count(Place::key)) >
+           std::ssize(entries_);
+}
+
+void QueueWindow::preview(Offset offset, WallTime deliver_at) {
+    const auto known = std::ranges::upper_bound(loaded_, offset, {}, &StateRange::end);
+    const bool is_done =
+        known != loaded_.end() && known->first <= offset && is_finished(known->state);
+    if (offset >= unread_.end() && !is_done) unread_.add(offset, std::max(deliver_at, wall_));
+}
+
+std::chrono::milliseconds QueueWindow::lateness() const {
+    const WallTime due = is_mostly_waiting() ? unread_.first_due().value_or(wall_) : wall_;
+    return std::chrono::milliseconds(wall_.value() - std::min(due, wall_).value());
+}
+
+// The log.
 
 bool QueueWindow::has_capacity() const {
     // Expired and aborted records take no entry, but pile up while the coordinator is away.
@@ -164,7 +249,7 @@ bool QueueWindow::wants_records() const {
 QueueWindow::Item& QueueWindow::insert(Offset offset,
                                        const QueuedRecord& record,
                                        int16_t deliveries) {
-    memory_->bytes += QueueMemory::kRecordBytes;
+    if (charged(entries_.size() + 1) > 0) memory_->charge();
     const Entry entry{.record = record, .deliveries = std::max<int16_t>(deliveries, 0)};
     return *entries_.emplace_hint(entries_.end(), offset, entry);
 }
@@ -182,6 +267,7 @@ void QueueWindow::move_index_end(Offset end) {
             break;
         }
     }
+    unread_.remove_below(index_end_);
 }
 
 void QueueWindow::skip_to(Offset end) {

@@ -19,9 +19,12 @@
 #include <memory>
 #include <set>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "features/share/queue/queue_memory.h"
+#include "features/share/queue/unread_records.h"
 #include "features/share/state/window.h"
 #include "ottla/test_faults.h"
 #include "records/delivery_headers.h"
@@ -36,18 +39,7 @@ struct QueuedRecord {
     WallTime expires_at = kNoExpiry;
 };
 
-/// Shared by the queues of a shard.
-struct QueueMemory {
-    /// An entry with its nodes in all indexes.
-    static constexpr size_t kRecordBytes = 384;
-    /// Every queue may have so many, whatever the others take.
-    static constexpr size_t kMinRecords = 100;
-
-    size_t max_bytes = 0;
-    size_t bytes = 0;
-};
-
-class QueueWindow final : public Window {
+class QueueWindow final : public Window, private QueueMemory::User {
 public:
     enum class Place : uint8_t { ready, retry, delay, key, acquired, archiving };
 
@@ -56,7 +48,8 @@ public:
                 const DeliveryOptions& options,
                 DeliveryCounters& counters,
                 const TestFaults& faults,
-                std::shared_ptr<QueueMemory> memory);
+                std::shared_ptr<QueueMemory> memory,
+                std::string group);
     ~QueueWindow() override;
     QueueWindow(const QueueWindow&) = delete;
     QueueWindow& operator=(const QueueWindow&) = delete;
@@ -83,7 +76,7 @@ public:
     [[nodiscard]] int64_t complete_count() const override;
     [[nodiscard]] bool has_archiving() const override { return !archiving_.empty(); }
 
-    // The shell shows it the log in offset order.
+    // The shell shows it the log in offset order. `index_end` goes back when another queue needs the memory.
     [[nodiscard]] Offset index_end() const { return index_end_; }
     [[nodiscard]] bool is_full() const { return entries_.size() >= options_.max_unfinished; }
     [[nodiscard]] bool lacks_memory() const;
@@ -94,6 +87,16 @@ public:
     void add(Offset offset, const QueuedRecord& record);
     /// The log has nothing more to deliver below `end`.
     void skip_to(Offset end);
+    /// It lacks memory for the log up to `log_end`.
+    void request_memory(Offset log_end);
+
+    // While waiting records leave it no capacity, the shell shows it the rest of the log only to learn if it is late.
+    [[nodiscard]] bool wants_preview() const { return !has_capacity() && is_mostly_waiting(); }
+    [[nodiscard]] Offset preview_end() const { return unread_.end(); }
+    void preview(Offset offset, WallTime deliver_at);
+    void skip_preview_to(Offset end) { unread_.skip_to(end); }
+    /// For how long an unread record has been due. 0 if the queue only waits for its consumers.
+    [[nodiscard]] std::chrono::milliseconds lateness() const;
 
     /// All changes up to `version` are stored, which frees keys.
     void set_stored(uint64_t version);
@@ -128,6 +131,13 @@ private:
     void give_up(Item& item);
     void finish(Item& item);
 
+    [[nodiscard]] size_t demand(Instant now) const override;
+    size_t set_allowance(size_t allowance, size_t max_evictions) override;
+    /// Forgets the last entry, to read it again later. False if it is in use, or has a change that is not written.
+    bool evict_last();
+    [[nodiscard]] bool is_mostly_waiting() const;
+
+    void erase(Offset offset);
     Item& insert(Offset offset, const QueuedRecord& record, int16_t deliveries);
     void mark_changed(Offset offset);
     void free_key_when_stored(Item& item);
@@ -144,6 +154,12 @@ private:
     DeliveryCounters& counters_;
     const TestFaults& faults_;
     const std::shared_ptr<QueueMemory> memory_;
+    const std::string group_;
+    size_t allowance_ = SIZE_MAX;
+    /// What `request_memory` wanted, and until when that counts.
+    size_t wanted_ = 0;
+    Instant wanted_until_;
+    UnreadRecords unread_;
     Instant now_;
     WallTime wall_{0};
     Offset log_start_{0};

@@ -3,11 +3,23 @@
 // pure
 #pragma once
 
-#include "features/share/state/window.h"
+#include "features/share/state/log_piece.h"
 #include "ottla/buffer.h"
 #include "records/codec.h"
+#include "records/dead_letter_origin.h"
 
 namespace ottla::share {
+
+/// Batches from the first dead record on, whose keys and values are copied.
+struct Originals {
+    LogPiece piece;
+    /// They lie below the last stable offset, so `piece` knows which are aborted.
+    bool are_stable = true;
+
+    [[nodiscard]] std::span<const LogBatch> batches() const {
+        return piece.batches_from(Offset{0});
+    }
+};
 
 struct DeadLetterParams {
     std::string_view group;
@@ -16,8 +28,9 @@ struct DeadLetterParams {
     WallTime now;
     size_t max_bytes = 0;
     size_t max_decompressed_bytes = 0;
-    /// Batches from the first dead record on, whose keys and values are copied. May be empty.
-    Buffer originals;
+    DeadLetterOrigin origin;
+    /// May be empty.
+    Originals originals;
 };
 
 /// One batch for a prefix of `records`, which ascend: at least one, and otherwise as many as

@@ -33,7 +33,8 @@ LogPiece::LogPiece(Offset from, Chain records, std::span<const storage::AbortedT
         const bool is_aborted = batch.is_transactional() && marker != aborted_until.end() &&
                                 batch.base_offset() < marker->second;
         batches_.push_back({batch.base_offset(), batch.offset_end(), bytes,
-                            !is_aborted && !batch.is_control() && batch.record_count() > 0});
+                            !is_aborted && !batch.is_control() && batch.record_count() > 0,
+                            batch.record_count() < batch.offset_end() - batch.base_offset()});
         positions_.push_back(at);
         at = walk(at, bytes, nullptr);
         left -= bytes;

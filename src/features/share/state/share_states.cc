@@ -51,6 +51,7 @@ StateRecord tombstone_record(const ShareKey& key) {
 
 void apply_update(StoredState& state, const StoredState& update) {
     if (update.leader_epoch != kNoLeaderEpoch) state.leader_epoch = update.leader_epoch;
+    state.log_epoch = update.log_epoch;
     state.start = std::max(state.start, update.start);
     state.complete_count = update.complete_count;
     merge_ranges(state.ranges, update.ranges, state.start);
@@ -111,7 +112,8 @@ Result<StoredState> ShareStates::decide(const StateRequest& request,
 
     if (operation == StateOperation::read_summary) {
         return StoredState{
-            stored.state_epoch, stored.leader_epoch, stored.start, stored.complete_count, {}};
+            stored.state_epoch, stored.leader_epoch, stored.start, stored.complete_count, {},
+            stored.log_epoch};
     }
     if (operation == StateOperation::remove) {
         records.push_back(tombstone_record(key));
@@ -134,6 +136,16 @@ Result<StoredState> ShareStates::decide(const StateRequest& request,
             check_epoch(ErrorCode::fenced_state_epoch, given.state_epoch, stored.state_epoch));
     StoredState change = is_read ? StoredState() : given;
     change.leader_epoch = is_read ? given.leader_epoch : stored.leader_epoch;
+    // A repetition finds its own log epoch, and so does not undo what was written since.
+    if (change.rewinds && change.log_epoch > stored.log_epoch) {
+        change.ranges = combine_ranges(change.ranges, change.start);
+        if (change.start < Offset{0} || change.ranges.size() > kMaxRanges)
+            return fail(ErrorCode::invalid_request, "the state to rewind to is not valid");
+        records.push_back(snapshot_record(key, change, entry.snapshot_epoch, now, now));
+        return StoredState();
+    }
+    if (is_read || change.log_epoch != kNoLeaderEpoch)
+        change.log_epoch = std::max(change.log_epoch, stored.log_epoch);
     TRY(StateRecord record, record_change(key, entry, std::move(change), now));
     records.push_back(std::move(record));
     return is_read ? stored : StoredState();

@@ -5,7 +5,7 @@
 //
 // Invariants:
 //  - replaying the log from `first_needed()` gives the same state as replaying all of it;
-//  - a start offset goes back only by `initialize`;
+//  - a start offset goes back only by `initialize`, or by the first write of a log epoch if that rewinds;
 //  - after a read in some leader epoch, no write of an older epoch succeeds. Every read appends a
 //    record, so a coordinator that was replaced without knowing it cannot serve one.
 // pure

@@ -94,4 +94,14 @@ void merge_ranges(std::vector<StateRange>& combined,
                     merged.end());
 }
 
+bool truncate_state(StoredState& state, Offset end) {
+    const auto is_beyond = [end](const StateRange& range) { return range.end > end; };
+    if (state.start <= end && std::ranges::none_of(state.ranges, is_beyond)) return false;
+    for (StateRange& range : state.ranges) range.end = std::min(range.end, end);
+    state.ranges = combine_ranges(state.ranges, state.start);
+    state.start = std::min(state.start, end);
+    state.complete_count = 0;  // The next write has the count.
+    return true;
+}
+
 }  // namespace ottla::share

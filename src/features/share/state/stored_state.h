@@ -46,6 +46,11 @@ struct StoredState {
     /// Finished records at or above `start`, or -1 if unknown.
     int32_t complete_count = -1;
     std::vector<StateRange> ranges;
+    /// The partition's leader epoch at the last write, or -1 if its writer did not say. The state is about no record
+    /// of a later epoch.
+    LeaderEpoch log_epoch = kNoLeaderEpoch;
+    /// Of a write: it replaces a state of an older log epoch, instead of adding to it.
+    bool rewinds = false;
     bool operator==(const StoredState&) const = default;
 };
 
@@ -61,6 +66,9 @@ std::span<const StateRange> ranges_near(std::span<const StateRange> combined,
 void merge_ranges(std::vector<StateRange>& combined,
                   const std::vector<StateRange>& changes,
                   Offset start);
+
+/// Removes what `state` says of the offsets from `end` on. False if that is nothing.
+bool truncate_state(StoredState& state, Offset end);
 
 enum class StateOperation : uint8_t { initialize, read, write, remove, read_summary };
 
@@ -81,6 +89,9 @@ StoredState state_from(const Wire& wire) {
     if constexpr (requires { wire.delivery_complete_count; }) {
         state.complete_count = wire.delivery_complete_count;
     }
+    if constexpr (requires { wire.ottla_log_epoch; })
+        state.log_epoch = LeaderEpoch{std::max(wire.ottla_log_epoch, -1)};
+    if constexpr (requires { wire.ottla_rewinds; }) state.rewinds = wire.ottla_rewinds;
     if constexpr (requires { wire.state_batches; }) {
         for (const auto& batch : wire.state_batches) {
             const Offset last{std::min(batch.last_offset, INT64_MAX - 1)};
@@ -99,6 +110,9 @@ void copy_state(const StoredState& state, Wire& wire) {
     if constexpr (requires { wire.delivery_complete_count; }) {
         wire.delivery_complete_count = state.complete_count;
     }
+    if constexpr (requires { wire.ottla_log_epoch; })
+        wire.ottla_log_epoch = state.log_epoch.value();
+    if constexpr (requires { wire.ottla_rewinds; }) wire.ottla_rewinds = state.rewinds;
     if constexpr (requires { wire.state_batches; }) {
         for (const StateRange& range : state.ranges) {
             wire.state_batches.push_back({range.first.value(), range.end.value() - 1,

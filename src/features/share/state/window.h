@@ -56,6 +56,8 @@ struct LogBatch {
     size_t bytes = 0;
     /// False for transaction markers, aborted records, and batches that compaction emptied.
     bool is_deliverable = true;
+    /// Compaction has removed some of its records.
+    bool has_gaps = false;
 };
 
 /// What one ShareFetch may still take, over all of its partitions.

@@ -15,7 +15,7 @@ using Offsets = std::vector<int64_t>;
 class ShareQueue : public testing::Test {
 protected:
     void load() {
-        queue.emplace(stored, options, counters, faults, memory);
+        queue.emplace(stored, options, counters, faults, memory, "own");
         pass(0);
     }
     void pass(int64_t ms) {
@@ -137,13 +137,99 @@ TEST_F(ShareQueue, AHeldRecordOutlivesItsExpiryAndADeadLetterOutlivesRetention) 
 
 TEST_F(ShareQueue, MembersGetEqualPartsAndMemoryIsBounded) {
     log.resize(1000);
-    memory->max_bytes = 0;
+    memory = std::make_shared<QueueMemory>(0);
     load();
     EXPECT_EQ(fetch(4).size(), 25U);
     EXPECT_EQ(fetch().size(), 75U);
     EXPECT_TRUE(queue->lacks_memory());
-    queue.reset();
-    EXPECT_EQ(memory->bytes, 0U);
+}
+
+/// Reads delayed records as far as its memory allows, and returns how many it has.
+int64_t fill_with_delays(QueueWindow& queue, Instant now, int64_t records) {
+    queue.advance(now, WallTime{0});
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        while (queue.has_capacity() && queue.index_end().value() < records)
+            queue.add(queue.index_end(), {0, WallTime{INT64_MAX - 1}});
+        if (queue.lacks_memory()) queue.request_memory(Offset{records});
+    }
+    return queue.count(QueueWindow::Place::delay);
+}
+
+TEST_F(ShareQueue, GroupsGetEqualPartsOfTheMemoryAndWhatOthersLeave) {
+    memory = std::make_shared<QueueMemory>(4000 * QueueMemory::kRecordBytes);
+    std::deque<QueueWindow> queues;
+    std::vector<int64_t> records;
+    const auto join = [&](const char* group, int64_t wanted) {
+        queues.emplace_back(stored, options, counters, faults, memory, group);
+        records.push_back(wanted);
+        Offsets sizes(queues.size());
+        for (int round = 0; round < 4; ++round) {
+            now = now + QueueMemory::kRebalanceInterval;
+            for (size_t i = 0; i < queues.size(); ++i)
+                sizes[i] = fill_with_delays(queues[i], now, records[i]);
+        }
+        return sizes;
+    };
+    EXPECT_EQ(join("wide", 9000), (Offsets{4100}));
+    EXPECT_EQ(join("wide", 9000), (Offsets{2100, 2100}));
+    EXPECT_EQ(join("small", 1100), (Offsets{1600, 1600, 1100}));
+    EXPECT_EQ(join("large", 9000), (Offsets{850, 850, 1100, 1600}));
+    queues.clear();
+    EXPECT_EQ(memory->used_bytes(), 0U);
+}
+
+TEST_F(ShareQueue, RecordsThatGaveUpTheirMemoryAreDeliveredOnceAndInOrder) {
+    sim::Random random(1);
+    memory = std::make_shared<QueueMemory>(1000 * QueueMemory::kRecordBytes);
+    options.delivery_limit = 100;
+    for (int i = 0; i < 5000; ++i)
+        log.push_back(
+            {1 + random.below(2000), WallTime{static_cast<int64_t>(random.below(30'000))}});
+    load();
+    std::map<uint64_t, int64_t> last_accepted;
+    int64_t evicted = 0;
+    for (int round = 0; round < 2000 && queue->start() < Offset{5000}; ++round) {
+        pass(250);
+        queue->request_memory(Offset{5000});
+        for (const int64_t offset : fetch()) {
+            const uint64_t key = log[static_cast<size_t>(offset)].key_hash;
+            int64_t& last = last_accepted.try_emplace(key, -1).first->second;
+            ASSERT_LT(last, offset);
+            const bool releases = random.below(3) == 0;
+            ack(offset, releases ? AckType::release : AckType::accept);
+            if (!releases) last = offset;
+        }
+        if (random.below(4) != 0) store();
+        pass(250);
+        const Offset before = queue->index_end();
+        QueueWindow rival({.start = Offset{0}}, options, counters, faults, memory, "rival");
+        fill_with_delays(rival, now, 5000);
+        evicted += before - queue->index_end();
+        ASSERT_EQ(queue->start().value() + queue->complete_count(), counters.accepted);
+        store();
+        if (round % 17 == 0) load();
+    }
+    EXPECT_EQ(counters.accepted, 5000);
+    EXPECT_GT(evicted, 5000);
+}
+
+TEST_F(ShareQueue, AFullQueueIsLateOnlyOnceAnUnreadRecordIsDue) {
+    options.max_unfinished = 100;
+    for (int64_t i = 0; i < 5000; ++i) log.push_back({0, WallTime{60'000 + i}});
+    log[4000].deliver_at = WallTime{1000};
+    load();
+    fetch();
+    ASSERT_TRUE(queue->wants_preview());
+    for (Offset at = queue->preview_end(); at < Offset{5000}; at = at + 1)
+        queue->preview(at, log[static_cast<size_t>(at.value())].deliver_at);
+    pass(1000);
+    EXPECT_EQ(queue->lateness(), milliseconds(0));
+    pass(7000);
+    EXPECT_EQ(queue->lateness(), milliseconds(7000));
+    options.max_unfinished = 4500;
+    queue->configure(options);
+    EXPECT_EQ(fetch(), Offsets{4000});
+    EXPECT_EQ(queue->lateness(), milliseconds(0));
 }
 
 TEST_F(ShareQueue, BehindAWaitingRecordTheStoredStateStaysSmallAndExact) {
