@@ -17,7 +17,7 @@ ottla_units(ottla_simulator
     UNIT storage_points.cc storage_world.cc
     UNIT workload_registry.cc workload_streams.cc
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
-    UNIT balancer_watch.cc share_history.cc workload_share.cc
+    UNIT balancer_watch.cc share_history.cc workload_move.cc workload_share.cc
     UNIT recovery_node.cc recovery_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc
@@ -55,7 +55,7 @@ ottla_holds(600 storage)
 ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing recovery)
 ottla_holds(30 overload)
-ottla_holds(15 quorum-balancer quorum-queue quorum-registry quorum-tiering quorum-trash)
+ottla_holds(15 quorum-balancer quorum-mixed quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)
 ottla_holds(3 transaction-points)
 # `./dev test seeds` runs new ones; this proves that it tells every kind of failure.
@@ -89,6 +89,7 @@ ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclea
 ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes release-other-members
     ignore-delivery-limit drop-dead-letter tell-before-committed)
 ottla_finds_bugs(quorum-balancer repair-without-delay)
+ottla_finds_bugs(quorum-mixed deliver-compacted-offsets wait-for-adding-replicas)
 ottla_finds_bugs(quorum-queue deliver-before-due ignore-key-order)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation

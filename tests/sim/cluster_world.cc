@@ -31,13 +31,18 @@ std::string joined(const std::vector<std::string>& words) {
     return fmt::to_string(fmt::join(words, ","));
 }
 
+ClusterMood with_operator(ClusterMood mood, bool is_needed) {
+    mood.has_operator = mood.has_operator || is_needed;
+    return mood;
+}
+
 }  // namespace
 
 ClusterWorld::ClusterWorld(const ClusterOptions& given)
     : world(WorldOptions{.seed = given.seed, .shuffle = true, .verbose = given.verbose}),
       random(world.random_for("scenario")),
       options(given),
-      mood(draw_mood(world.random_for("mood"))),
+      mood(with_operator(draw_mood(world.random_for("mood")), given.has_single_replicas)),
       only_reassigns(world.random_for("operator-kind").below(3) == 0) {
     const bool is_alone = given.layout.nodes == 1;
     for (int32_t id = 1; id <= static_cast<int32_t>(given.layout.nodes); ++id) {
@@ -130,7 +135,7 @@ bool ClusterWorld::can_spare_a_disk() const {
     if (mood.has_operator && !only_reassigns) return false;
     if (!mood.power_may_fail || mood.disk_may_fail) return false;
     // Without its disk only an unclean election would give that partition a leader (ADR 93).
-    if (has_lone_replica_) return false;
+    if (has_lone_replica_ || options.has_single_replicas) return false;
     const raft::VoterSet* const voters = quorum_.voters();
     const bool has_grown = voters != nullptr && voters->voters.size() == options.layout.controllers;
     if (options.layout.has_dynamic_quorum && !has_grown) return false;

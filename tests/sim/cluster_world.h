@@ -47,6 +47,8 @@ struct ClusterOptions {
     bool verbose = false;
     /// The nodes have a remote store, and every topic that can be tiered is.
     bool is_tiered = false;
+    /// There is an operator, who also leaves partitions with one replica. So no disk is lost.
+    bool has_single_replicas = false;
 };
 
 class ClusterWorld final : public Witness {

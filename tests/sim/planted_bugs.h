@@ -62,6 +62,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"delete-diverged-log", {"recovery"}, {"is gone without a decision"}},
     // A share partition delivers a delayed record before its time.
     {"deliver-before-due", {"quorum-queue"}, {"before its time"}},
+    // A share consumer acquires offsets whose records compaction has removed.
+    {"deliver-compacted-offsets", {"quorum-mixed"}, {"is acquired, but not in its batch"}},
     // A segment takes direct writes before its name is durable.
     {"direct-write-before-name", {"storage", "points"}, {kFileCorrupt}},
     // A segment takes direct writes although the journal has not announced them.
@@ -182,6 +184,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"vote-for-shorter-log", {"quorum"}, {"another committed batch"}},
     // A voter that has voted in an epoch votes for a second candidate too.
     {"vote-twice", {"quorum"}, {"would make it forget"}},
+    // Replicas that are being added count towards min ISR.
+    {"wait-for-adding-replicas", {"quorum-mixed"}, {"a move stops its partition"}},
 };
 
 inline const PlantedBug* find_bug(std::string_view name) {

@@ -13,6 +13,7 @@
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_expiry.h"
 #include "tests/sim/workload_group.h"
+#include "tests/sim/workload_move.h"
 #include "tests/sim/workload_registry.h"
 #include "tests/sim/workload_share.h"
 #include "tests/sim/workload_streams.h"
@@ -243,6 +244,42 @@ ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
 ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options) {
     QueueHistory queue;
     return run_share_group(options, &queue);
+}
+
+ScenarioOutcome run_quorum_mixed_scenario(const ScenarioOptions& options) {
+    Random random = Random(options.seed).fork(hash_of("features"));
+    QueueHistory queue;
+    ChainHistory chains;
+    ShareHistory history;
+    history.queue = &queue;
+    history.features = {.replicas = static_cast<int16_t>(random.between(1, 3)),
+                        .is_compacted = random.below(2) == 0,
+                        .is_transactional = random.below(2) == 0,
+                        .host_prefix = "queue-"};
+    ClusterOptions cluster_options = options_of(options);
+    cluster_options.has_single_replicas = true;
+    add_share_settings(cluster_options);
+    if (history.features.is_compacted) add_fast_compaction(cluster_options);
+    if (random.below(2) == 0) add_tiering_settings(cluster_options);
+    if (random.below(4) == 0) BalancerWatch::configure(cluster_options);
+    // The two partitions of the queue compete for it.
+    cluster_options.wrong_settings.emplace_back("ottla.share.waiting.bytes",
+                                                std::to_string(random.below(100'000)));
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    start_share_group(cluster, history);
+    start_chain(cluster, chains, 0);
+    start_chain_reader(cluster, chains);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (cluster.failure().empty() && cluster.only_reassigns &&
+        !cluster_options.layout.has_dynamic_quorum) {
+        start_stuck_move(cluster);
+        if (!cluster.run_to_end(std::chrono::seconds(120)))
+            cluster.history.fail("liveness: a move stops its partition");
+    }
+    return outcome_of(cluster, faults);
 }
 
 ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options) {

@@ -52,6 +52,7 @@ ScenarioOutcome run_quorum_trash_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_quorum_mixed_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_tiering_scenario(const ScenarioOptions& options);

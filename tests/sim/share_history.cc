@@ -47,13 +47,14 @@ void ShareHistory::confirmed(RecordId id, Duration now) {
 std::string ShareHistory::dead_letter(RecordId id, const std::string& value) {
     Entry& entry = records_[id];
     entry.is_settled = true;
-    if (entry.value.empty() || entry.value == value) return {};
+    if (entry.value.empty() || entry.value == value || (entry.is_superseded && value.empty()))
+        return {};
     return about_record(id, "has a dead letter with another value");
 }
 
 std::string ShareHistory::check_end() const {
     for (const auto& [id, entry] : records_) {
-        if (!entry.value.empty() && !entry.is_settled) {
+        if (!entry.value.empty() && !entry.is_settled && !entry.is_superseded) {
             return about_record(id, "is finished, but was not accepted and has no dead letter");
         }
     }

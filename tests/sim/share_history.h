@@ -4,7 +4,8 @@
 //  1. No record is held by two members at once. Locks end with the leader's epoch.
 //  2. A fetch that is sent after a record's acceptance or rejection was confirmed does not return it.
 //  3. Delivery counts stay within their limit.
-//  4. In the end every record was accepted or has a dead letter, with the record's value.
+//  4. In the end every record was accepted or has a dead letter, with the record's value, unless compaction may have
+//     removed it.
 //
 // Methods return what is violated, or an empty string. Times are those of the world.
 // pure
@@ -36,7 +37,19 @@ public:
         Duration received{};
     };
 
+    /// Of the topic and its producer.
+    struct Features {
+        /// 0: as many as other topics have.
+        int16_t replicas = 0;
+        bool is_compacted = false;
+        bool is_transactional = false;
+        /// Of the clients' host names.
+        std::string host_prefix;
+    };
+
     void produced(RecordId id, std::string value) { records_[id].value = std::move(value); }
+    /// A later record with its key may have been committed.
+    void superseded(RecordId id) { records_[id].is_superseded = true; }
     std::string delivered(RecordId id, const Delivery& delivery);
     /// The member is about to give the record up. Returns whether another member got it from the same
     /// broker while the lock lasted, which is legal only if the session or the leader epoch has ended.
@@ -47,6 +60,7 @@ public:
 
     /// If set, the group uses back-off, order by key and delivery headers.
     QueueHistory* queue = nullptr;
+    Features features;
     /// The workload has ended.
     bool is_done = false;
 
@@ -58,6 +72,7 @@ private:
         std::set<uint32_t> overtaken;
         Duration confirmed = Duration::max();
         bool is_settled = false;
+        bool is_superseded = false;
     };
 
     std::map<RecordId, Entry> records_;

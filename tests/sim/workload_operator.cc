@@ -86,7 +86,8 @@ private:
 
     Task<Status> reassign() {
         CO_TRY(client::PartitionReplicas wanted, co_await any_partition());
-        const uint64_t fewest = world_.only_reassigns ? 3 : 2;
+        uint64_t fewest = world_.only_reassigns ? 3 : 2;
+        if (world_.options.has_single_replicas) fewest = 1;
         const size_t count = std::min<size_t>(random_.between(fewest, 4), world_.brokers().size());
         std::vector<int32_t>& replicas = wanted.replicas.emplace();
         while (replicas.size() < count) {

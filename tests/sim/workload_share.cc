@@ -25,6 +25,7 @@ constexpr const char* kQueue = "queue";
 constexpr const char* kLetters = "dlq.queue";
 constexpr int32_t kQueuePartitions = 2;
 constexpr uint32_t kQueueBatches = 100;
+constexpr const char* kAbortedValue = "aborted";
 
 class QueueClient : public WorkloadClient {
 protected:
@@ -85,10 +86,16 @@ private:
             configs.push_back({"ottla.share.max.unfinished.records",
                                world_.options.seed % 2 == 0 ? "100" : "1000"});
         }
-        for (const char* name : {kLetters, kQueue}) {
+        const ShareHistory::Features& features = history_.features;
+        if (features.is_transactional)
+            configs.push_back({"share.isolation.level", "read_committed"});
+        const int16_t replicas = features.replicas > 0 ? features.replicas : world_.replicas();
+        for (const std::string name : {kLetters, kQueue}) {
             protocol::CreateTopicsRequest request;
             request.timeout_ms = 1000;
-            request.topics.push_back({name, kQueuePartitions, world_.replicas(), {}, {}});
+            request.topics.push_back({name, kQueuePartitions, replicas, {}, {}});
+            if (features.is_compacted && name == kQueue)
+                request.topics[0].configs.push_back({"cleanup.policy", "compact"});
             request.topics[0].configs.push_back({"errors.deadletterqueue.group.enable", "true"});
             if (history_.queue != nullptr)
                 request.topics[0].configs.push_back({"ottla.delivery.headers.enable", "true"});
@@ -101,13 +108,73 @@ private:
     }
 
     void draw_key_and_times(client::RecordToSend& record) {
-        if (random_.below(5) != 0) record.key = std::to_string(random_.below(40));
+        if (random_.below(5) != 0 || history_.features.is_compacted)
+            record.key = std::to_string(random_.below(40));
         int64_t time = runtime_.wall_time().value();
         for (const std::string_view name : {kDeliverAtHeader, kExpiresAtHeader}) {
             if (random_.below(6) != 0) continue;
             time += static_cast<int64_t>(random_.between(1, 5000));
             record.headers.push_back({std::string(name), std::to_string(time)});
         }
+    }
+
+    /// Each transaction has a new producer, which aborts what the previous one left open.
+    Task<Result<Offset>> transact(int32_t partition,
+                                  std::vector<client::RecordToSend> records,
+                                  bool commits) {
+        client::Producer producer(client_, {.compression = {world_.mood.codec},
+                                            .request_timeout = std::chrono::seconds(2),
+                                            .transactional_id = kQueue});
+        const Instant until = runtime_.now() + std::chrono::seconds(20);
+        Result<Offset> base =
+            co_await producer.append(kQueue, partition, std::move(records), until);
+        if (base && commits) {
+            const Status committed = co_await producer.commit(until);
+            if (!committed) base = std::unexpected(committed.error());
+        }
+        // A late request of an earlier producer may fence this one. The chains check which errors are legal.
+        if (!base) co_return fail(ErrorCode::coordinator_not_available, base.error().detail);
+        co_return base;
+    }
+
+    Task<Status> write(int32_t partition, std::vector<client::RecordToSend> records) {
+        const ShareHistory::Features& features = history_.features;
+        if (features.is_transactional && random_.below(4) == 0) {
+            std::vector<client::RecordToSend> aborted = records;
+            for (client::RecordToSend& record : aborted) {
+                record.key = std::to_string(random_.below(40));
+                record.value = kAbortedValue;
+            }
+            CO_TRY_STATUS(co_await transact(partition, std::move(aborted), /*commits=*/false));
+        }
+        // The batch may be stored although the request fails.
+        for (const client::RecordToSend& record : records) supersede(partition, record);
+        const Instant until = runtime_.now() + std::chrono::seconds(20);
+        auto writing = features.is_transactional
+                           ? transact(partition, records, /*commits=*/true)
+                           : producer_.append(kQueue, partition, records, until);
+        const Result<Offset> base = co_await std::move(writing);
+        if (!base) {
+            for (const client::RecordToSend& record : records)
+                in_doubt_.emplace(partition, record.key.value_or(""));
+            co_return std::unexpected(base.error());
+        }
+        int64_t& end = ends_[partition] = base->value();
+        for (const client::RecordToSend& record : records) {
+            supersede(partition, record);
+            const PartitionedKey key{partition, record.key.value_or("")};
+            latest_[key] = end;
+            // A batch of a producer id that was given up may arrive after this one.
+            if (!features.is_transactional && in_doubt_.contains(key)) supersede(partition, record);
+            history_.produced({partition, end++}, *record.value);
+        }
+        co_return Status();
+    }
+
+    void supersede(int32_t partition, const client::RecordToSend& record) {
+        const auto latest = latest_.find({partition, record.key.value_or("")});
+        if (history_.features.is_compacted && latest != latest_.end())
+            history_.superseded({partition, latest->second});
     }
 
     Task<Status> fill() {
@@ -119,11 +186,7 @@ private:
                 record.value = std::to_string(random_.next());
                 if (history_.queue != nullptr) draw_key_and_times(record);
             }
-            const Instant until = runtime_.now() + std::chrono::seconds(20);
-            CO_TRY(const Offset base, co_await producer_.append(kQueue, partition, records, until));
-            int64_t& end = ends_[partition] = base.value();
-            for (const client::RecordToSend& record : records)
-                history_.produced({partition, end++}, *record.value);
+            CO_TRY_STATUS(co_await write(partition, std::move(records)));
             (void)co_await rest(600);
         }
         co_return Status();
@@ -168,7 +231,11 @@ private:
         co_return Status();
     }
 
+    using PartitionedKey = std::pair<int32_t, std::string>;
+
     client::Producer producer_;
+    std::map<PartitionedKey, int64_t> latest_;
+    std::set<PartitionedKey> in_doubt_;
     uint32_t batches_ = 0;
     std::map<int32_t, int64_t> ends_;
 };
@@ -321,6 +388,7 @@ private:
         for (Record record; records.next(record);) {
             if (batch.base_offset() + record.offset_delta != Offset{offset}) continue;
             violation = history_.queue->delivered({partition_, offset}, record, delivery);
+            if (as_text(*record.value) == kAbortedValue) violation = "was aborted";
             const WallClock& clock = leader_clock();
             if (violation.empty() && clock.stepped_milliseconds == clock_steps)
                 violation = QueueHistory::check_times(record, clock.at(delivery.sent),
@@ -413,14 +481,14 @@ void add_share_settings(ClusterOptions& options) {
 
 void start_share_group(ClusterWorld& world, ShareHistory& history) {
     ++world.clients_running;
-    world.world.add_machine("reader")
+    world.world.add_machine(history.features.host_prefix + "reader")
         .add_process("reader", 1)
         .start([&world, &history](Process& process) {
             return std::make_unique<QueueOwner>(world, process, history);
         });
     const uint64_t workers = world.random.between(2, 5);
     for (uint32_t i = 0; i < workers; ++i) {
-        const std::string name = fmt::format("client-{}", i);
+        const std::string name = fmt::format("{}client-{}", history.features.host_prefix, i);
         world.world.add_machine(name).add_process(name, 1).start(
             [&world, &history, i](Process& process) {
                 return std::make_unique<QueueWorker>(world, process, history, i);

@@ -318,7 +318,7 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     if (std::exchange(plan.last_overrides, &overrides) != &overrides)
         plan.last_config = broker::partition_config(effective_->settings(), overrides);
     role.config = plan.last_config;
-    if (!partition->adding_replicas.empty())
+    if (!partition->adding_replicas.empty() && !facts_.faults.planted("wait-for-adding-replicas"))
         role.config.min_in_sync = metadata::effective_min_isr(*partition, role.config.min_in_sync);
     // Kafka's controller accepts the setting for them, and its brokers ignore it.
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
