@@ -148,12 +148,11 @@ Task<> DirectorySpace::run() {
             continue;
         }
         // Should it fail, what was seen last is all there is; the writes will show.
-        static_cast<void>(co_await look());
-        disk_.set_stale(false);
+        const Status measured = co_await look();
         home_.listener().on_space_measured();
         home_.capacity_changed().notify_all();
         static_cast<void>(co_await home_.runtime().sleep_for(kLeastBetweenLooks));
-        disk_.set_stale(true);
+        disk_.set_stale(measured.has_value());
         if (disk_.is_sample_urgent() || home_.is_ending()) continue;
         auto sleep = home_.runtime().sleep_for(home_.settings().disk_interval);
         auto urgent = urgent_.wait();

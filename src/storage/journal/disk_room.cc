@@ -2,6 +2,7 @@
 #include "storage/journal/disk_room.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "ottla/check.h"
 
@@ -37,13 +38,15 @@ DiskRoom::Answer DiskRoom::ask(uint64_t cost) {
         if (in_pace && owed + cost <= share_) return Answer::admitted;
         // Were everything owed in its files and taken off what is free, would it fit?
         const uint64_t left = free_ - std::min(free_, reserve_ + owed);
-        if (cost <= left / sharing_ || is_stale_) {
+        const bool would_fit = cost <= left / sharing_;
+        if (would_fit || is_stale_) {
+            if (!would_fit) refused_ = std::max(refused_, cost);
             waiting_ = true;
             return Answer::wait;
         }
         full_ = true;
     }
-    refused_ = std::max(refused_, std::min(cost, kMostRemembered));
+    refused_ = std::max(refused_, cost);
     return Answer::full;
 }
 
@@ -73,8 +76,15 @@ void DiskRoom::end_sample(uint64_t free_bytes, uint64_t size) {
     pace_ =
         std::max(std::clamp(reserve_ / 4 / sharing_, kLeastPace, kMostReservePace), share_ / 16);
     waiting_ = false;
+    is_stale_ = false;
+    // This sample decides what the stale one left open, because a follower asks again only when it is stale too.
+    if (!full_ && refused_ > 0) {
+        ask(std::exchange(refused_, 0));
+        return;
+    }
     if (!full_ || stalled_ != 0) return;
-    const uint64_t wanted = reserve_ + reserve_ / 8 + sharing_ * refused_ + claimed();
+    const uint64_t wanted =
+        reserve_ + reserve_ / 8 + sharing_ * std::min(refused_, kMostRemembered) + claimed();
     if (free_ < wanted) return;
     full_ = false;
     refused_ = 0;

@@ -139,7 +139,8 @@ TEST_F(ReassignmentsTest, IsCancelledOrGoesElsewhere) {
     EXPECT_EQ(move_to({3, 4}), ErrorCode::none);
     EXPECT_EQ(move_to({1, 4}), ErrorCode::none);
     EXPECT_EQ(partition("t", 0).adding_replicas, ids({4}));
-    EXPECT_EQ(partition("t", 0).removing_replicas, ids({2, 3}));
+    EXPECT_EQ(partition("t", 0).removing_replicas, ids({2}));
+    EXPECT_EQ(partition("t", 0).replicas, ids({1, 4, 2})) << "3 would count towards min ISR";
     EXPECT_EQ(move_to({1, 2}), ErrorCode::none) << "back where it was";
     EXPECT_EQ(partition("t", 0).replicas, ids({1, 2}));
     EXPECT_TRUE(listed().empty());

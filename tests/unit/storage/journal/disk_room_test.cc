@@ -27,6 +27,20 @@ Answer append(DiskRoom& room, uint64_t cost) {
     return answer;
 }
 
+TEST(DiskRoom, AStaleSampleRejectsNothingAndTheNextOneDecides) {
+    for (const uint64_t free : {1000U, 100'000U}) {
+        DiskRoom disk(1000, 1);
+        disk.end_sample(1000, 1'000'000);
+        disk.set_stale(true);
+        EXPECT_EQ(disk.ask(4096), DiskRoom::Answer::wait);
+        disk.begin_sample();
+        disk.end_sample(free, 1'000'000);
+        disk.set_stale(true);
+        EXPECT_EQ(disk.ask(4096),
+                  free > 1000 ? DiskRoom::Answer::admitted : DiskRoom::Answer::full);
+    }
+}
+
 TEST(DiskRoom, ABatchCostsWholeBlocksAndItsIndexEntries) {
     EXPECT_EQ(disk_cost(1), 4096U);
     EXPECT_EQ(disk_cost(4096), 4096U + 32);
