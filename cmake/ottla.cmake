@@ -55,7 +55,7 @@ endfunction()
 # ottla_module(name [EXCEPTIONS | PROTOCOL] [COLD] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
 #   EXCEPTIONS   it uses a library that throws, and has no precompiled header. Our own code does not throw
 #   PROTOCOL     its precompiled header has the generated messages
-#   COLD         no record passes through it, so a release optimizes it one level less
+#   COLD         plain Produce and Fetch requests do not use it, so a release optimizes it one level less
 function(ottla_module name)
     cmake_parse_arguments(ARG "EXCEPTIONS;PROTOCOL;COLD" "" "LINK" ${ARGN})
     set(target ottla_${name})

@@ -24,6 +24,19 @@ listener, with the prefix `listener.name.NAME.`. [Operating](OPERATIONS.md#add-o
 them can change on a running broker.
 
 `ottla config document` generates this page from `src/base/settings`.
+
+## The settings that matter
+
+A single node needs none. These twenty are enough for most clusters, and the tables below have their defaults.
+
+| to | set |
+|---|---|
+| [form a cluster](DEPLOYING.md) | `node.id`, `cluster.id`, `process.roles`, `controller.quorum.voters` |
+| let clients and monitoring reach a node | `listeners`, `advertised.listeners`, `admin.listener` |
+| say where records are kept, and for how long | `log.dirs`, `log.retention.ms`, `log.retention.bytes` |
+| [survive the loss of a node or a zone](REPLICATION.md) | `default.replication.factor`, `min.insync.replicas`, `broker.rack` |
+| shape new topics | `num.partitions`, `auto.create.topics.enable`, `message.max.bytes` |
+| [keep others out](SECURITY.md) | `ssl.keystore.location`, `sasl.enabled.mechanisms`, `authorizer.class.name`, `super.users` |
 )";
 
 std::string shown_default(const Setting& row) {
