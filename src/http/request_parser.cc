@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/exceptions.h"
 #include "base/java_text.h"
 #include "ottla/result.h"
 
@@ -57,7 +58,11 @@ public:
     Request request;
 
     size_t consume(std::string_view bytes, beast::error_code& error) {
-        return put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
+        const auto used = catch_exceptions(ErrorCode::malformed, [&]() -> Result<size_t> {
+            return put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
+        });
+        if (!used) error = beast::http::error::bad_value;
+        return used.value_or(0);
     }
 
 private:

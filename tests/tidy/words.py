@@ -49,7 +49,7 @@ BANNED = [
     (r"\bstd\s*::\s*less\s*<\s*[^<>]*\*\s*>", (), "ordered by address: different in every run; key by an id"),
     (r"\b(class|struct)\s+(?!PartitionManager\b)\w*(Manager|Helper|Helpers|Util|Utils|Impl|Base|Data)\b", (),
      "name the thing, not that it is a thing"),
-    (r"\bcatch\s*\(", ("src/io/", "src/app/", "src/base/log", "src/features/telemetry/otlp", "tests/", "bench/"),
+    (r"\bcatch\s*\(", ("src/io/", "src/app/", "src/base/log", "src/base/exceptions.h", "tests/", "bench/"),
      "only third parties throw; catch them where they are called"),
     (r"\bshrink_to_fit\b", (), "it does nothing without exceptions: use base/capacity.h"),
     (r"\bthrow\b", ("src/io/", "bench/"), "errors are values: return Error"),

@@ -36,8 +36,9 @@ fs::path file_of(const std::string& name) { return folder() / (name + ".properti
 std::vector<std::string> names() {
     std::vector<std::string> found;
     std::error_code error;
-    for (const auto& entry : fs::directory_iterator(folder(), error)) {
-        if (entry.path().extension() == ".properties") found.push_back(entry.path().stem());
+    for (fs::directory_iterator at(folder(), error), end; !error && at != end;
+         at.increment(error)) {
+        if (at->path().extension() == ".properties") found.push_back(at->path().stem());
     }
     std::ranges::sort(found);
     return found;

@@ -14,6 +14,7 @@
 
 #include "app/common/configuration.h"
 #include "app/common/yaml_tree.h"
+#include "base/exceptions.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
 
@@ -404,7 +405,7 @@ Result<YamlNode> parse_yaml_tree(const std::string& bytes) {
     if (bytes.size() > kMaxBytes) return fail(ErrorCode::invalid_config, "larger than 16 MiB");
     TRY(const std::string text, decode(bytes));
     TRY_STATUS(check_entry_count(text, 1'000'000));
-    return TreeBuilder(text).build();
+    return catch_exceptions(ErrorCode::invalid_config, [&] { return TreeBuilder(text).build(); });
 }
 
 Result<KeyValues> parse_yaml(const std::string& bytes) {
@@ -420,6 +421,8 @@ Result<KeyValues> parse_yaml(const std::string& bytes) {
         return std::move(flattener.values);
     } catch (const YAML::Exception& error) {
         return syntax_error(error, text);
+    } catch (const std::exception& error) {
+        return fail(ErrorCode::invalid_config, error.what());
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include <protozero/pbf_reader.hpp>
 
+#include "base/exceptions.h"
 #include "base/printable.h"
 
 namespace ottla::telemetry {
@@ -169,13 +170,11 @@ Result<broker::ClientMetrics> parse_otlp(std::string_view bytes,
                                          const Labels& identity,
                                          size_t max_bytes) {
     SeriesCollector collector(prefixes, identity, max_bytes);
-    try {
+    return catch_exceptions(ErrorCode::invalid_record, [&]() -> Result<broker::ClientMetrics> {
         pbf_reader all(bytes.data(), bytes.size());
         while (next_field(all, kResourceMetricsField)) collector.add_resource(all.get_message());
-    } catch (const protozero::exception& error) {
-        return fail(ErrorCode::invalid_record, error.what());
-    }
-    return collector.finish();
+        return collector.finish();
+    });
 }
 
 }  // namespace ottla::telemetry
