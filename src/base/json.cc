@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "base/java_text.h"
 #include "base/json_document.h"
 #include "base/json_scan.h"
 #include "base/numbers.h"
@@ -173,6 +174,31 @@ std::string take_strict(std::string_view& text, bool& is_in_string, size_t max_s
     return strict;
 }
 
+/// Rewrites the escapes of unpaired surrogates, as JsonDocumentOptions describes. Nothing if there is none.
+std::optional<std::string> rewrite_surrogates(std::string_view text, bool keeps_them) {
+    std::string out;
+    size_t copied = 0;
+    for (size_t at = text.find('\\'); at != std::string_view::npos; at = text.find('\\', at + 2)) {
+        const uint16_t half = surrogate_at(text.substr(at));
+        if (half == 0) continue;
+        if (half == 0xD800 && surrogate_at(text.substr(at + kEscapeSize)) == 0xDC00) {
+            at += kEscapeSize;
+            continue;
+        }
+        out += text.substr(copied, at - copied);
+        copied = at + kEscapeSize;
+        if (keeps_them) {
+            const unsigned code = *whole_number<uint16_t>(text.substr(at + 2, 4), 16);
+            out += {'\xED', static_cast<char>(0x80U | (code >> 6U & 0x3FU)),
+                    static_cast<char>(0x80U | (code & 0x3FU))};
+        } else {
+            out += "\\ufffd";
+        }
+    }
+    if (copied == 0) return std::nullopt;
+    return out.append(text.substr(copied));
+}
+
 boost::json::parse_options json_parse_options() {
     boost::json::parse_options options;
     options.max_depth = 128;
@@ -257,6 +283,13 @@ Result<Json> parse_json_document(std::string_view text, const JsonDocumentOption
     boost::json::parse_options syntax;
     syntax.max_depth = options.max_depth;
     syntax.allow_comments = options.allows_comments;
+    const bool may_have_surrogates = text.contains("\\ud") || text.contains("\\uD");
+    const auto rewritten =
+        may_have_surrogates ? rewrite_surrogates(text, options.keeps_surrogates) : std::nullopt;
+    if (rewritten) {
+        syntax.allow_invalid_utf8 = is_utf8(text);
+        text = *rewritten;
+    }
     boost::json::basic_parser<JsonBuilder> parser(
         syntax, JsonBuilder{.values_left = options.max_values, .keeps_number_text = true});
     boost::system::error_code error;

@@ -14,6 +14,9 @@ struct JsonDocumentOptions {
     size_t max_depth = 256;
     size_t max_values = 1'000'000;
     bool allows_comments = false;
+    /// JavaScript escapes half of a surrogate pair if a text was cut inside an emoji. That becomes U+FFFD, or with this
+    /// option the three bytes of its code point. They are not UTF-8, and only schemas::write_json prints them.
+    bool keeps_surrogates = false;
 };
 
 /// Fails with `message_too_large` past `max_values`, and otherwise with `malformed`.

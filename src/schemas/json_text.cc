@@ -9,6 +9,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/json_string.h"
 #include "base/numbers.h"
 #include "base/printable.h"
 
@@ -84,6 +85,46 @@ void append_json(std::string& out, const Json& value, JsonStyle style) {
     out += is_object ? '}' : ']';
 }
 
+/// An unpaired surrogate that the parser has kept becomes its escape again.
+void append_record_string(std::string& out, std::string_view text) {
+    if (!text.contains('\xED')) return append_json_string(out, text, JsonEscapes::for_terminals);
+    const auto append_part = [&](std::string_view part) {
+        const std::string quoted = json_string(part);
+        out.append(quoted, 1, quoted.size() - 2);
+    };
+    out += '"';
+    size_t copied = 0;
+    for (size_t at = 0; at + 2 < text.size(); ++at) {
+        if (text[at] != '\xED' || (text[at + 1] & 0xE0) != 0xA0) continue;
+        append_part(text.substr(copied, at - copied));
+        out += fmt::format("\\ud{:03x}", (text[at + 1] & 0x3F) << 6 | (text[at + 2] & 0x3F));
+        copied = at + 3;
+    }
+    append_part(text.substr(copied));
+    out += '"';
+}
+
+void append_record_value(std::string& out, const Json& value) {
+    switch (value.kind()) {
+        case Json::Kind::null:
+        case Json::Kind::boolean: return append_json(out, value, {});
+        case Json::Kind::number: out += value.value(); return;
+        case Json::Kind::text: return append_record_string(out, value.value());
+        default: break;
+    }
+    const bool is_object = value.kind() == Json::Kind::object;
+    out += is_object ? '{' : '[';
+    for (size_t i = 0; i < value.items().size(); ++i) {
+        if (i > 0) out += ',';
+        if (is_object) {
+            append_record_string(out, value.keys()[i]);
+            out += ':';
+        }
+        append_record_value(out, value.items()[i]);
+    }
+    out += is_object ? '}' : ']';
+}
+
 /// The length of the string at the front of `text`, or 1 for any other character.
 size_t token_length(std::string_view text) {
     if (text[0] != '"') return 1;
@@ -131,6 +172,22 @@ std::optional<std::string> DecimalNumber::scaled(int64_t scale, size_t max_digit
     return result;
 }
 
+bool DecimalNumber::is_integer() const {
+    return digits.empty() ||
+           std::cmp_greater(std::ssize(digits) + exponent, digits.find_last_not_of('0'));
+}
+
+bool DecimalNumber::operator<(const DecimalNumber& other) const {
+    const auto magnitude = [](const DecimalNumber& number) {
+        const std::string_view all = number.digits;
+        return std::pair(all.empty() ? INT64_MIN : int64_t{std::ssize(all)} + number.exponent,
+                         all.substr(0, all.find_last_not_of('0') + 1));
+    };
+    if (is_negative != other.is_negative)
+        return is_negative && !(digits.empty() && other.digits.empty());
+    return is_negative ? magnitude(other) < magnitude(*this) : magnitude(*this) < magnitude(other);
+}
+
 std::optional<double> parse_double(std::string_view text) {
     double value = 0;
     const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
@@ -171,21 +228,10 @@ std::vector<size_t> member_order(const Json& object, bool sorts_keys) {
     return order;
 }
 
-void write_json(JsonWriter& out, const Json& value) {
-    switch (value.kind()) {
-        case Json::Kind::null: out.null(); return;
-        case Json::Kind::boolean: out.flag(value.is_true()); return;
-        case Json::Kind::number: out.raw(value.value()); return;
-        case Json::Kind::text: out.text(value.value()); return;
-        default: break;
-    }
-    const bool is_object = value.kind() == Json::Kind::object;
-    out.open(is_object ? '{' : '[');
-    for (size_t i = 0; i < value.items().size(); ++i) {
-        if (is_object) out.key(value.keys()[i]);
-        write_json(out, value.items()[i]);
-    }
-    out.close(is_object ? '}' : ']');
+std::string write_json(const Json& value) {
+    std::string out;
+    append_record_value(out, value);
+    return out;
 }
 
 std::string describe_json(const Json& value) {

@@ -19,6 +19,8 @@ struct DecimalNumber {
     explicit DecimalNumber(std::string_view number);
     /// The digits of the number times 10^scale. Nothing if that has a fraction or too many digits.
     [[nodiscard]] std::optional<std::string> scaled(int64_t scale, size_t max_digits) const;
+    [[nodiscard]] bool is_integer() const;
+    bool operator<(const DecimalNumber& other) const;
 
     bool is_negative = false;
     /// Without leading zeros, so it is empty for zero.
@@ -48,7 +50,7 @@ std::string print_json(const Json& value, JsonStyle style = {});
 /// The positions of an object's members, in their order or by key.
 std::vector<size_t> member_order(const Json& object, bool sorts_keys);
 /// Writes a value of a record: numbers as they are, and strings safe for a terminal.
-void write_json(JsonWriter& out, const Json& value);
+std::string write_json(const Json& value);
 /// A short form for errors.
 std::string describe_json(const Json& value);
 /// Lays out compact JSON for people. An object or array stays on one line if it is short.

@@ -9,11 +9,13 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/exceptions.h"
 #include "base/java_text.h"
 #include "base/printable.h"
 #include "schemas/comparison.h"
 #include "schemas/conversion.h"
 #include "schemas/parsing.h"
+#include "schemas/printing.h"
 
 namespace ottla::schemas {
 
@@ -72,8 +74,10 @@ Result<SchemaPtr> parse_source(Format format, const SchemaSource& source) {
         return fail(ErrorCode::message_too_large,
                     fmt::format("the schema is larger than {} bytes", kMaxSchemaBytes));
     }
-    if (format == Format::avro) return parse_avro(source);
-    return format == Format::json ? parse_json_schema(source) : parse_protobuf(source);
+    return catch_exceptions(ErrorCode::malformed, [&] {
+        if (format == Format::avro) return parse_avro(source);
+        return format == Format::json ? parse_json_schema(source) : parse_protobuf(source);
+    });
 }
 
 }  // namespace
@@ -108,7 +112,8 @@ Result<std::string> Schema::to_json(std::string_view payload,
                                     Unions unions,
                                     size_t* work) const {
     Conversion conversion(payload.size());
-    Result<std::string> converted = decode(payload, path, unions, conversion);
+    Result<std::string> converted = catch_exceptions(
+        ErrorCode::malformed, [&] { return decode(payload, path, unions, conversion); });
     if (work != nullptr) *work += conversion.work();
     return converted;
 }
@@ -118,7 +123,8 @@ Result<std::string> Schema::from_json(std::string_view json,
                                       Unions unions,
                                       size_t* work) const {
     Conversion conversion(json.size());
-    Result<std::string> converted = encode(json, path, unions, conversion);
+    Result<std::string> converted = catch_exceptions(
+        ErrorCode::malformed, [&] { return encode(json, path, unions, conversion); });
     if (work != nullptr) *work += conversion.work();
     return converted;
 }
@@ -145,8 +151,20 @@ Result<std::vector<Incompatibility>> check_compatibility(const Schema& new_schem
                                                          Direction direction,
                                                          Policy policy) {
     Comparison comparison(direction, policy);
-    return direction == Direction::backward ? comparison.run(new_schema, old_schema)
-                                            : comparison.run(old_schema, new_schema);
+    return catch_exceptions(ErrorCode::malformed, [&] {
+        return direction == Direction::backward ? comparison.run(new_schema, old_schema)
+                                                : comparison.run(old_schema, new_schema);
+    });
+}
+
+Result<std::string> try_normalized_text(const Schema& schema) {
+    return catch_exceptions(ErrorCode::malformed,
+                            [&] { return Result<std::string>(schema.normalized_text()); });
+}
+
+Result<std::string> try_formatted_text(const Schema& schema, std::string_view style) {
+    return catch_exceptions(ErrorCode::malformed,
+                            [&] { return Result<std::string>(schema.formatted_text(style)); });
 }
 
 }  // namespace ottla::schemas

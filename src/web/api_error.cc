@@ -22,10 +22,11 @@ std::string ApiError::body() const {
         .take();
 }
 
-ApiResult<Json> parse_body(std::string_view body) {
+ApiResult<Json> parse_body(std::string_view body, bool keeps_surrogates) {
     body = java_trim(without_byte_order_mark(body));
     if (body.empty() || body == "null") return api_error(422, "The request needs a body");
-    Result<Json> json = parse_json_document(body, {.max_values = kMaxBodyValues});
+    Result<Json> json = parse_json_document(
+        body, {.max_values = kMaxBodyValues, .keeps_surrogates = keeps_surrogates});
     if (!json)
         return api_error(json.error().code == ErrorCode::message_too_large ? 413 : 400,
                          "Cannot read the body: " + json.error().detail);
@@ -33,11 +34,7 @@ ApiResult<Json> parse_body(std::string_view body) {
     return *std::move(json);
 }
 
-std::string json_text(const Json& value) {
-    JsonWriter out;
-    schemas::write_json(out, value);
-    return out.take();
-}
+std::string json_text(const Json& value) { return schemas::write_json(value); }
 
 const Json* member_of(const Json& object, std::string_view name) {
     const Json* const member = object.find(name);

@@ -36,8 +36,8 @@ inline std::unexpected<ApiError> api_error(int code, std::string message) {
     return std::unexpected(ApiError{code, std::move(message)});
 }
 
-/// A JSON object. Of a repeated key, the last counts.
-ApiResult<Json> parse_body(std::string_view body);
+/// A JSON object. Of a repeated key, the last counts. For surrogates, see JsonDocumentOptions.
+ApiResult<Json> parse_body(std::string_view body, bool keeps_surrogates = false);
 /// A part of such a body without white space. Numbers keep all their digits.
 std::string json_text(const Json& value);
 /// Null if the member is absent or null.

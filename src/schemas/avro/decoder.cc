@@ -11,6 +11,7 @@
 #include "base/java_text.h"
 #include "base/json_writer.h"
 #include "schemas/avro/decimal.h"
+#include "schemas/avro/logical_types.h"
 #include "schemas/avro/types.h"
 #include "schemas/conversion.h"
 
@@ -18,10 +19,16 @@ namespace ottla::schemas::avro {
 
 namespace {
 
+/// Whether a plain value of that branch could be taken for another branch, or for the name of one.
+bool may_be_ambiguous(const Type& choice, const Type& branch) {
+    return choice.children.size() > (choice.find("null") ? 2U : 1U) || branch.kind == Kind::map ||
+           (branch.fields.size() == 1 && choice.find(branch.fields[0].name));
+}
+
 class Decoder {
 public:
     Decoder(std::string_view payload, Unions unions, Conversion& conversion)
-        : rest_(payload), unions_(unions), conversion_(conversion) {}
+        : rest_(payload), unions_(unions), conversion_(conversion), trials_(payload.size()) {}
 
     Result<std::string> run(const Type& type) {
         // Confluent's serializers write top-level bytes without their length.
@@ -33,7 +40,7 @@ public:
 
 private:
     Status read(const Type& type) {
-        TRY_STATUS(conversion_.charge(0, out_.written().size()));
+        TRY_STATUS(conversion_.charge(0, outer_bytes_ + out_.written().size()));
         switch (type.kind) {
             case Kind::null: out_.null(); return {};
             case Kind::boolean: return read_fixed_width(1);
@@ -48,7 +55,7 @@ private:
         TRY(const int64_t number, take_long());
         const auto index = static_cast<size_t>(number);
         if (type.kind == Kind::bytes || type.kind == Kind::string) return read_bytes(type, index);
-        if (index < type.children.size()) return read_branch(*type.children[index]);
+        if (index < type.children.size()) return read_branch(type, index);
         if (index < type.symbols.size()) {
             out_.text(type.symbols[index]);
         } else if (type.kind == Kind::int64 ||
@@ -79,6 +86,9 @@ private:
             out_.raw(*number);
         } else {
             std::string text;
+            // A leading zero keeps the value, and makes the encoder take it as bytes.
+            if (type.kind == Kind::bytes && type.precision > 0 && looks_like_amount(bytes))
+                text += '\0';
             for (const char byte : bytes) append_utf8(text, static_cast<uint8_t>(byte));
             out_.text(text);
         }
@@ -96,12 +106,41 @@ private:
         return {};
     }
 
-    Status read_branch(const Type& branch) {
-        if (unions_ == Unions::plain || branch.kind == Kind::null) return read(branch);
+    Status read_branch(const Type& choice, size_t index) {
+        const Type& branch = *choice.children[index];
+        if (branch.kind == Kind::null) return read(branch);
+        if (unions_ == Unions::plain)
+            return may_be_ambiguous(choice, branch) ? read_ambiguous(choice, index) : read(branch);
         out_.open('{').key(branch.label());
         TRY_STATUS(read(branch));
         out_.close('}');
         return {};
+    }
+
+    /// Names the branch, unless the encoder would find it from the plain value.
+    Status read_ambiguous(const Type& choice, size_t index) {
+        const Type& branch = *choice.children[index];
+        JsonWriter outer = std::exchange(out_, JsonWriter());
+        outer_bytes_ += outer.written().size();
+        TRY_STATUS(read(branch));
+        outer_bytes_ -= outer.written().size();
+        const std::string plain = std::exchange(out_, std::move(outer)).take();
+        if (is_encoded_as(choice, index, plain)) {
+            out_.raw(plain);
+        } else {
+            out_.open('{').key(branch.label()).raw(plain).close('}');
+        }
+        return conversion_.charge(plain.size() / 8);
+    }
+
+    bool is_encoded_as(const Type& choice, size_t index, const std::string& plain) {
+        if (!trials_.charge(8 * plain.size())) return false;
+        // The encoder would take such a member for a wrapper, even that of the same branch.
+        if (plain.starts_with(fmt::format("{{\"{}\":", choice.children[index]->label())))
+            return false;
+        const std::string bytes = encode(choice, plain, Unions::plain, trials_).value_or("");
+        std::string_view front = bytes;
+        return take_zigzag(front) == static_cast<int64_t>(index);
     }
 
     Status read_blocks(const Type& type) {
@@ -144,7 +183,11 @@ private:
     std::string_view rest_;
     Unions unions_;
     Conversion& conversion_;
+    /// Bounds the work of `is_encoded_as`. Past it, ambiguous branches are named without a trial.
+    Conversion trials_;
     JsonWriter out_;
+    /// What was written before `out_` began.
+    size_t outer_bytes_ = 0;
 };
 
 }  // namespace

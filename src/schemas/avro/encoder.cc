@@ -12,6 +12,7 @@
 #include "base/json_document.h"
 #include "base/printable.h"
 #include "schemas/avro/decimal.h"
+#include "schemas/avro/logical_types.h"
 #include "schemas/avro/types.h"
 #include "schemas/conversion.h"
 #include "schemas/json_text.h"
@@ -79,7 +80,9 @@ private:
         switch (type.kind) {
             case Kind::null: return {};
             case Kind::boolean: out_ += value.is_true() ? '\1' : '\0'; return {};
-            case Kind::string: write_string(value.value()); return {};
+            case Kind::string:
+                write_string(value.value());
+                return check_logical(type, value.value(), value);
             case Kind::float32: return write_floating(value, sizeof(float));
             case Kind::float64: return write_floating(value, sizeof(double));
             case Kind::bytes:
@@ -97,7 +100,14 @@ private:
                                         value);
         }
         append_zigzag(out_, *number);
-        return {};
+        return check_logical(type, *number, value);
+    }
+
+    /// A default is written as every Avro reader takes it, even if it is a placeholder such as "" for a UUID.
+    Status check_logical(const Type& type, const auto& content, const Json& value) {
+        if (type.logical_type.empty() || is_in_default_) return {};
+        const std::optional<std::string> expected = expected_instead(type, content);
+        return expected ? conversion_.mismatch(*expected, value) : Status();
     }
 
     void write_string(std::string_view text) {
@@ -122,11 +132,12 @@ private:
                 value);
         }
         if (!bytes) return conversion_.mismatch("one character up to \\u00ff for each byte", value);
-        if (!is_number && is_short_decimal(type) && unions_ == Unions::plain) {
+        if (!is_number && is_short_decimal(type) && unions_ == Unions::plain && !is_in_default_) {
             return conversion_.mismatch("a decimal as a number without quotes", value);
         }
         if (type.kind == Kind::fixed && bytes->size() != type.size)
             return conversion_.mismatch(fmt::format("{} bytes", type.size), value);
+        if (!is_number) TRY_STATUS(check_logical(type, *bytes, value));
         // Confluent's serializers write top-level bytes without their length.
         const bool is_top_level = out_.empty() && conversion_.field().size() == 0;
         if (type.kind == Kind::bytes && !is_top_level) append_zigzag(out_, std::ssize(*bytes));
@@ -162,11 +173,9 @@ private:
             const Path::Scope scope(conversion_.field(), {field.name});
             const Json* const member = given[i] != nullptr ? given[i] : field.default_value;
             if (member == nullptr) return conversion_.error("it is missing and has no default");
-            // The default of a decimal is always bytes.
-            const Unions outer =
-                std::exchange(unions_, given[i] != nullptr ? unions_ : Unions::wrapped);
+            const bool outer = std::exchange(is_in_default_, is_in_default_ || given[i] == nullptr);
             Status written = write(*field.type, *member);
-            unions_ = outer;
+            is_in_default_ = outer;
             if (!written) return written;
         }
         return {};
@@ -207,6 +216,7 @@ private:
     Unions unions_;
     Conversion& conversion_;
     std::string out_;
+    bool is_in_default_ = false;
 };
 
 }  // namespace

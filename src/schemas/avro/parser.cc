@@ -46,7 +46,7 @@ Result<const Json*> required_member(const Json& object, std::string_view key, Js
 }
 
 void read_decimal(Type& type) {
-    if (type.source->text("logicalType") != "decimal") return;
+    if (type.logical_type != "decimal") return;
     const int64_t precision = type.source->integer("precision").value_or(0);
     const int64_t scale = type.source->integer("scale").value_or(0);
     constexpr double kDigitsPerBit = 0.30102999566398;
@@ -115,6 +115,8 @@ private:
             word->value() == "error" ? Kind::record : find_kind(word->value());
         if (!kind || kind == Kind::choice) return use_name(word->value(), space, slot);
         Type& type = add(*kind, json, slot);
+        if (const Json* const logical = json.find("logicalType"))
+            type.logical_type = logical->value();
         if (kind == Kind::bytes) read_decimal(type);
         if (kind <= Kind::string) return {};
         if (!type.is_named()) {

@@ -93,6 +93,7 @@ struct Type {
     std::map<std::string_view, size_t> positions;
     bool has_default_symbol = false;
     size_t size = 0;
+    std::string_view logical_type;
     /// Zero unless it is a valid decimal.
     size_t precision = 0;
     size_t scale = 0;

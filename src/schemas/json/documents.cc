@@ -104,6 +104,8 @@ Status Documents::index(const Json& json, Resource* resource) {
         const std::string& key = json.keys()[i];
         if (key == "$anchor" || key == "$dynamicAnchor")
             resource->anchors.emplace(json.items()[i].value(), &json);
+        if (key == "id" && draft != Draft::modern && json.items()[i].kind() == Json::Kind::text)
+            resource->old_ids.emplace(json.items()[i].value(), &json);
         if (!is_reference_keyword(key, draft)) continue;
         TRY_STATUS(limit_.charge(resource->uri.size()));
         scopes_[&json.items()[i]] = resource;
@@ -113,8 +115,14 @@ Status Documents::index(const Json& json, Resource* resource) {
 }
 
 Subschema Documents::resolve(const Json& reference) {
-    const std::string_view text = reference.value();
-    const Resource* resource = scopes_.at(&reference);
+    const Resource* const resource = scopes_.at(&reference);
+    const Subschema target = follow(reference.value(), resource);
+    const auto old = resource->old_ids.find(reference.value());
+    if (target.json != nullptr || old == resource->old_ids.end()) return target;
+    return {old->second, resource->root.draft};
+}
+
+Subschema Documents::follow(std::string_view text, const Resource* resource) {
     if (!text.empty() && !text.starts_with('#')) {
         auto found = by_uri_.find(resolve_uri(resource->uri, text));
         if (found == by_uri_.end()) found = by_uri_.find(resolve_uri("", text));

@@ -42,10 +42,13 @@ private:
         std::string uri;
         Subschema root;
         std::map<std::string_view, const Json*> anchors;
+        /// By `id`, the keyword of draft 4, which generators such as Connect's also write without `$schema`.
+        std::map<std::string_view, const Json*> old_ids;
     };
 
     Status index(const Json& json, Resource* resource);
     Result<Resource*> add_resource(std::string uri, Subschema root);
+    Subschema follow(std::string_view text, const Resource* resource);
     const Json* find_child(const Json& parent, std::string_view key);
 
     ExpansionLimit& limit_;

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/json_document.h"
-#include "base/json_writer.h"
 #include "schemas/json/nodes.h"
 #include "schemas/json_text.h"
 #include "schemas/parsing.h"
@@ -45,20 +44,16 @@ public:
                                std::span<const int32_t> /*path*/,
                                Unions /*unions*/,
                                Conversion& /*conversion*/) const override {
-        TRY(const Json value, parse_json_document(payload));
-        JsonWriter out;
-        write_json(out, value);
-        return out.take();
+        TRY(const Json value, parse_json_document(payload, {.keeps_surrogates = true}));
+        return write_json(value);
     }
     Result<std::string> encode(std::string_view json,
                                std::span<const int32_t> /*path*/,
                                Unions /*unions*/,
                                Conversion& conversion) const override {
-        TRY(const Json value, parse_json_document(json));
+        TRY(const Json value, parse_json_document(json, {.keeps_surrogates = true}));
         TRY_STATUS(validate(*graph_.root, value, conversion));
-        JsonWriter out;
-        write_json(out, value);
-        return out.take();
+        return write_json(value);
     }
     size_t graph_size() const {
         return graph_.nodes.size() * sizeof(json::Node) + graph_.pattern_bytes + graph_.value_bytes;

@@ -32,15 +32,9 @@ bool has_type(const Node& node, const Json& value) {
         case Json::Kind::list: return node.kind == Kind::array;
         case Json::Kind::object: return node.kind == Kind::object;
         default:
-            return node.kind == Kind::number &&
-                   (!node.is_integer || std::trunc(value.as_double()) == value.as_double());
+            return node.kind == Kind::number && (!node.is_integer || value.as_integer() ||
+                                                 DecimalNumber(value.value()).is_integer());
     }
-}
-
-/// Exact for 64-bit integers.
-long double exact_value(const Json& number) {
-    return number.as_integer() ? static_cast<long double>(*number.as_integer())
-                               : number.as_double();
 }
 
 class Validator {
@@ -80,7 +74,7 @@ private:
             return node.is_typed ? conversion_.mismatch(node.name(), value) : Status();
         if (node.kind == Kind::number) return check_number(node, value);
         if (node.kind == Kind::string) return check_string(node, value);
-        TRY_STATUS(check_range(node, static_cast<long double>(value.items().size()), "the size"));
+        TRY_STATUS(check_range(node, std::to_string(value.items().size()), "the size"));
         return node.kind == Kind::array ? check_array(node, value) : check_object(node, value);
     }
 
@@ -122,12 +116,19 @@ private:
                                              describe_json(value), matched));
     }
 
-    Status check_range(const Node& node, long double amount, std::string_view what) {
-        if (node.minimum != nullptr && amount < exact_value(*node.minimum)) {
+    /// Exact for numbers of any length.
+    bool is_less(std::string_view left, std::string_view right) {
+        (void)conversion_.charge(left.size() +
+                                 right.size());  // The next value fails past the limit.
+        return DecimalNumber(left) < DecimalNumber(right);
+    }
+
+    Status check_range(const Node& node, std::string_view amount, std::string_view what) {
+        if (node.minimum != nullptr && is_less(amount, node.minimum->value())) {
             return conversion_.error(
                 fmt::format("{} must be at least {}", what, node.minimum->value()));
         }
-        if (node.maximum != nullptr && amount > exact_value(*node.maximum)) {
+        if (node.maximum != nullptr && is_less(node.maximum->value(), amount)) {
             return conversion_.error(
                 fmt::format("{} must be at most {}", what, node.maximum->value()));
         }
@@ -142,20 +143,20 @@ private:
         };
         const Json* const low = limit(node.exclusive_minimum, node.minimum);
         const Json* const high = limit(node.exclusive_maximum, node.maximum);
-        if (low != nullptr && exact_value(value) <= exact_value(*low))
+        if (low != nullptr && !is_less(low->value(), value.value()))
             return conversion_.mismatch("more than " + low->value(), value);
-        if (high != nullptr && exact_value(value) >= exact_value(*high))
+        if (high != nullptr && !is_less(value.value(), high->value()))
             return conversion_.mismatch("less than " + high->value(), value);
         if (node.multiple_of != nullptr && !is_multiple(value, *node.multiple_of)) {
             return conversion_.mismatch("a multiple of " + node.multiple_of->value(), value);
         }
-        return check_range(node, exact_value(value), "the value");
+        return check_range(node, value.value(), "the value");
     }
 
     Status check_string(const Node& node, const Json& value) {
         const auto length =
             std::ranges::count_if(value.value(), [](char c) { return (c & 0xc0) != 0x80; });
-        TRY_STATUS(check_range(node, static_cast<long double>(length), "the length"));
+        TRY_STATUS(check_range(node, std::to_string(length), "the length"));
         if (node.pattern == nullptr) return {};
         TRY_STATUS(conversion_.charge(node.pattern->search_cost(value.value())));
         if (node.pattern->search(value.value()).value_or(true)) return {};

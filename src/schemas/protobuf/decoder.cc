@@ -79,20 +79,14 @@ std::string number_json(const TypeName& type, uint64_t bits) {
 
 /// Nothing if it is out of range.
 std::optional<std::string> time_text(WellKnown kind, int64_t seconds, int32_t nanos) {
-    using google::protobuf::util::TimeUtil;
-    const auto print = [&](auto time, int64_t min, int64_t max) -> std::optional<std::string> {
-        if (seconds < min || seconds > max || std::abs(int64_t{nanos}) > 999'999'999)
-            return std::nullopt;
+    if (!is_valid_time(kind, seconds, nanos)) return std::nullopt;
+    const auto print = [&](auto time) {
         time.set_seconds(seconds);
         time.set_nanos(nanos);
-        return TimeUtil::ToString(time);
+        return google::protobuf::util::TimeUtil::ToString(time);
     };
-    if (kind == WellKnown::timestamp && nanos >= 0)
-        return print(google::protobuf::Timestamp(), TimeUtil::kTimestampMinSeconds,
-                     TimeUtil::kTimestampMaxSeconds);
-    if (kind != WellKnown::duration) return std::nullopt;
-    return print(google::protobuf::Duration(), nanos > 0 ? 0 : TimeUtil::kDurationMinSeconds,
-                 nanos < 0 ? 0 : TimeUtil::kDurationMaxSeconds);
+    return kind == WellKnown::timestamp ? print(google::protobuf::Timestamp())
+                                        : print(google::protobuf::Duration());
 }
 
 class Decoder {

@@ -52,16 +52,17 @@ constexpr std::array<std::string_view, 2> kParameterKeys{"key", "value"};
 struct ElementKind {
     std::string_view options_type;
     std::string_view meta_option;
-    /// libprotobuf 3.21 does not know this option.
+    /// libprotobuf 3.21 does not know these options.
+    int features_number = 0;
     int debug_redact_number = 0;
 };
 
 ElementKind kind_of(const pb::Message& options) {
-    for (const ElementKind& kind : {ElementKind{"FileOptions", "confluent.file_meta"},
-                                    {"MessageOptions", "confluent.message_meta"},
-                                    {"FieldOptions", "confluent.field_meta", 16},
-                                    {"EnumOptions", "confluent.enum_meta"},
-                                    {"EnumValueOptions", "confluent.enum_value_meta", 3}}) {
+    for (const ElementKind& kind : {ElementKind{"FileOptions", "confluent.file_meta", 50},
+                                    {"MessageOptions", "confluent.message_meta", 12},
+                                    {"FieldOptions", "confluent.field_meta", 21, 16},
+                                    {"EnumOptions", "confluent.enum_meta", 7},
+                                    {"EnumValueOptions", "confluent.enum_value_meta", 2, 3}}) {
         if (kind.options_type == options.GetDescriptor()->name()) return kind;
     }
     return {};
@@ -84,6 +85,36 @@ std::vector<Value> strings_of(const std::string& message, int number) {
 Value string_of(const std::string& message, int number, const char* key) {
     const std::vector<Value> values = strings_of(message, number);
     return {Value::Kind::string, values.empty() ? "" : values.back().text, {}, key};
+}
+
+/// From a serialized FeatureSet.
+Value read_features(const std::string& bytes) {
+    // By field number from 1: the name, and then the values 1 to 3.
+    constexpr auto kFeatures = std::to_array<std::array<std::string_view, 4>>({
+        {"field_presence", "EXPLICIT", "IMPLICIT", "LEGACY_REQUIRED"},
+        {"enum_type", "OPEN", "CLOSED"},
+        {"repeated_field_encoding", "PACKED", "EXPANDED"},
+        {"utf8_validation", "", "VERIFY", "NONE"},
+        {"message_encoding", "LENGTH_PREFIXED", "DELIMITED"},
+        {"json_format", "ALLOW", "LEGACY_BEST_EFFORT"},
+    });
+    Value features{Value::Kind::message};
+    pb::UnknownFieldSet fields;
+    if (!fields.ParseFromString(bytes)) return features;
+    int number = 0;
+    for (const auto& names : kFeatures) {
+        ++number;
+        uint64_t value = 0;
+        for (int i = 0; i < fields.field_count(); ++i) {
+            const pb::UnknownField& field = fields.field(i);
+            if (field.number() == number && field.type() == pb::UnknownField::TYPE_VARINT)
+                value = field.varint();
+        }
+        if (value == 0 || value >= names.size() || names[value].empty()) continue;
+        features.items.push_back(
+            {Value::Kind::word, std::string(names[value]), {}, std::string(names[0])});
+    }
+    return features;
 }
 
 Value read_meta(const std::string& bytes) {
@@ -177,6 +208,8 @@ Options read_options(const pb::Message& source) {
             options.push_back({"debug_redact", boolean_value(field.varint() != 0)});
         }
     }
+    for (const Value& set : strings_of(source.SerializePartialAsString(), kind.features_number))
+        options.push_back({"features", read_features(set.text)});
     if (Value value = read_meta(meta); !value.items.empty() && !kind.meta_option.empty())
         options.push_back({std::string(kind.meta_option), std::move(value), true});
     return options;

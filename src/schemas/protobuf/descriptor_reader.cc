@@ -120,7 +120,8 @@ Result<File> read_descriptor(const std::string& bytes) {
                     "the descriptor is larger than 1 MiB, or than 32 MiB when it is decoded");
     }
     File file;
-    file.syntax = source.syntax();
+    // Confluent stores an edition without a syntax, and its features as options.
+    if (source.syntax() != "editions") file.syntax = source.syntax();
     file.package = source.package();
     const std::set<int32_t> is_public(source.public_dependency().begin(),
                                       source.public_dependency().end());

@@ -42,15 +42,15 @@ void append_delimited(std::string& out, int32_t number, std::string_view bytes) 
 }
 
 void append_field(std::string& out, const Field& field, std::string_view bytes) {
-    if (!field.is_group && !is_packable(field.type.type))
+    if (!field.is_delimited && !is_packable(field.type.type))
         return append_delimited(out, field.number, bytes);
     const size_t size = fixed_size(field.type.type);
     const WireType scalar = size == 0   ? WireType::varint
                             : size == 4 ? WireType::fixed32
                                         : WireType::fixed64;
-    append_tag(out, field.number, field.is_group ? WireType::group_start : scalar);
+    append_tag(out, field.number, field.is_delimited ? WireType::group_start : scalar);
     out += bytes;
-    if (field.is_group) append_tag(out, field.number, WireType::group_end);
+    if (field.is_delimited) append_tag(out, field.number, WireType::group_end);
 }
 
 /// From a number or a string.
@@ -90,6 +90,10 @@ std::optional<uint64_t> number_bits(const TypeName& type, const Json& value) {
             if (value.kind() == Json::Kind::null && holds_null(type)) return 0;
             if (type.enumeration->numbers.contains(value.value()))
                 return type.enumeration->numbers.at(value.value());
+            if (const auto bits = integer_bits<int32_t>(value);
+                bits && type.enumeration->is_closed &&
+                !type.enumeration->names.contains(static_cast<int32_t>(*bits)))
+                return std::nullopt;
             [[fallthrough]];
         default: return integer_bits<int32_t>(value, type.type == Type::sint32);
     }
@@ -106,14 +110,13 @@ std::optional<std::string> duration_bytes(std::string_view text) {
     google::protobuf::Duration duration;
     duration.set_seconds(sign * *whole_number<int64_t>(padded.substr(0, 12)));
     duration.set_nanos(sign * *whole_number<int32_t>(padded.substr(12)));
-    if (sign * duration.seconds() > google::protobuf::util::TimeUtil::kDurationMaxSeconds)
+    if (!is_valid_time(WellKnown::duration, duration.seconds(), duration.nanos()))
         return std::nullopt;
     return duration.SerializeAsString();
 }
 
 /// RFC 3339. TimeUtil::FromString ends the process if the offset moves the time out of range.
 std::optional<std::string> timestamp_bytes(const std::string& text) {
-    using google::protobuf::util::TimeUtil;
     namespace chrono = std::chrono;
     static const RE2 form(R"((\d{1,4})-(\d\d?)-(\d\d?)T([01]?\d|2[0-3]):([0-5]?\d):([0-5]?\d))"
                           R"((?:\.(\d{1,9})\d*)?(?:Z|([+-])([01]?\d|2[0-3]):([0-5]?\d)))");
@@ -127,8 +130,7 @@ std::optional<std::string> timestamp_bytes(const std::string& text) {
     const int offset = (part(8) == "-" ? -60 : 60) * (number(9) * 60 + number(10));
     const int64_t seconds = chrono::sys_seconds(chrono::sys_days(date)).time_since_epoch().count() +
                             (number(4) * 3600 + number(5) * 60 + number(6) - offset);
-    if (seconds < TimeUtil::kTimestampMinSeconds || seconds > TimeUtil::kTimestampMaxSeconds)
-        return std::nullopt;
+    if (!is_valid_time(WellKnown::timestamp, seconds, 0)) return std::nullopt;
     google::protobuf::Timestamp time;
     time.set_seconds(seconds);
     time.set_nanos(*whole_number<int32_t>(fmt::format("{:0<9}", part(7))));
@@ -149,6 +151,17 @@ std::optional<std::string> bytes_of_text(WellKnown kind, const std::string& text
             append_delimited(out, 1, ascii_lower(std::exchange(path, {})));
     }
     return out;
+}
+
+/// For a Timestamp or a Duration that is given by its fields.
+bool is_time_out_of_range(WellKnown kind, const Json& object) {
+    const auto member = [&](std::string_view name) {
+        const Json* const value = object.find(name);
+        return static_cast<int64_t>(value == nullptr ? 0
+                                                     : integer_bits<int64_t>(*value).value_or(0));
+    };
+    return (kind == WellKnown::timestamp || kind == WellKnown::duration) &&
+           !is_valid_time(kind, member("seconds"), member("nanos"));
 }
 
 class Encoder {
@@ -172,6 +185,8 @@ public:
         if (value.kind() != Json::Kind::object)
             return conversion_.mismatch(message.full_name, value);
         if (message.well_known == WellKnown::any && value.text("@type")) return any_bytes(value);
+        if (is_time_out_of_range(message.well_known, value))
+            return conversion_.error("it is out of range for " + message.full_name);
         return member_bytes(message, value, false);
     }
 
@@ -203,7 +218,7 @@ private:
             TRY(encoded[field.number], field_bytes(field, object.items()[i]));
         }
         for (const Field& field : message.fields) {
-            if (field.label != Label::required || encoded.contains(field.number)) continue;
+            if (!field.is_required || encoded.contains(field.number)) continue;
             const Path::Scope scope(conversion_.field(), {field.name});
             return conversion_.error("it is required but missing");
         }

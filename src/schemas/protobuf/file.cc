@@ -70,6 +70,17 @@ std::string TypeName::qualified() const {
     return enumeration != nullptr ? '.' + enumeration->full_name : written;
 }
 
+bool is_valid_time(WellKnown kind, int64_t seconds, int64_t nanos) {
+    constexpr int64_t kYear1 = -62'135'596'800;
+    constexpr int64_t kYear10000 = 253'402'300'800;
+    constexpr int64_t kMaxDuration = 315'576'000'000;
+    if (nanos < -999'999'999 || nanos > 999'999'999) return false;
+    if (kind == WellKnown::timestamp)
+        return nanos >= 0 && seconds >= kYear1 && seconds < kYear10000;
+    return kind == WellKnown::duration && seconds >= (nanos > 0 ? 0 : -kMaxDuration) &&
+           seconds <= (nanos < 0 ? 0 : kMaxDuration);
+}
+
 bool Field::is_map() const { return type.message != nullptr && type.message->is_map_entry; }
 
 const Field* Message::find(int32_t number) const {

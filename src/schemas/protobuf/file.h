@@ -101,7 +101,7 @@ struct Field {
     [[nodiscard]] bool is_map() const;
     [[nodiscard]] bool is_repeated() const { return label == Label::repeated || is_map(); }
     [[nodiscard]] bool has_presence() const {
-        return label != Label::none || oneof || type.message != nullptr;
+        return (label != Label::none && !is_implicit) || oneof || type.message != nullptr;
     }
 
     std::string name;
@@ -118,6 +118,9 @@ struct Field {
     std::string json_name;
     std::string extension_name;
     bool is_packed = false;
+    bool is_required = false;
+    bool is_implicit = false;   ///< without presence despite its label
+    bool is_delimited = false;  ///< encoded as a group
 };
 
 /// An element of `reserved` or `extensions`: a name, a number, or an inclusive range.
@@ -145,6 +148,7 @@ struct Enum {
     std::vector<EnumValue> values;
     // Linked.
     std::string full_name;
+    bool is_closed = false;
     std::map<int32_t, std::string_view> names;
     std::map<std::string_view, int32_t> numbers;
 };
@@ -177,6 +181,9 @@ enum class WellKnown : uint8_t {
     field_mask,
     any,
 };
+
+/// Whether these are the fields of a valid Timestamp or Duration, as `kind` says.
+bool is_valid_time(WellKnown kind, int64_t seconds, int64_t nanos);
 
 struct Message : Scope {
     [[nodiscard]] const Field* find(int32_t number) const;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -39,6 +40,16 @@ std::string option_text(const Options& options,
     return option == nullptr ? std::string(otherwise) : option->value.text;
 }
 
+using Features = std::map<std::string_view, std::string_view>;
+
+Features features_in(const Options& options) {
+    Features features;
+    if (const Option* const option = find_option(options, "features")) {
+        for (const Value& item : option->value.items) features[item.key] = item.text;
+    }
+    return features;
+}
+
 class Linker {
 public:
     Linker(File& file, bool is_new) : file_(file), is_new_(is_new) {}
@@ -68,6 +79,8 @@ private:
         }
         for (Enum& enumeration : scope.enums) {
             enumeration.full_name = join(prefix, enumeration.name);
+            enumeration.is_closed =
+                file_.syntax == "proto2" || feature(enumeration.options, "enum_type") == "CLOSED";
             add_symbol(enumeration.full_name, {.enumeration = &enumeration});
             for (const EnumValue& value : enumeration.values) {
                 enumeration.names.emplace(value.number, value.name);
@@ -119,7 +132,10 @@ private:
     }
 
     void resolve_message(Message& message) {
-        for (Field& field : message.fields) resolve(field, message.full_name);
+        for (Field& field : message.fields) {
+            resolve(field, message.full_name);
+            if (message.is_map_entry) field.is_delimited = field.is_group;
+        }
         for (Oneof& oneof : message.oneofs) resolve(oneof.options, message.full_name);
         for (RangeList& list : message.extension_ranges) resolve(list.options, message.full_name);
         resolve(message, message.full_name);
@@ -137,6 +153,19 @@ private:
         field.is_packed =
             is_packable(field.type.type) &&
             option_text(field.options, "packed", file_.syntax == "proto3" ? "true" : "") == "true";
+        const std::string_view presence = feature(field.options, "field_presence");
+        field.is_required = field.label == Label::required || presence == "LEGACY_REQUIRED";
+        field.is_implicit = presence == "IMPLICIT";
+        field.is_delimited =
+            field.is_group || (field.type.message != nullptr && !field.is_map() &&
+                               feature(field.options, "message_encoding") == "DELIMITED");
+    }
+
+    /// A feature of an edition, as an element sets it or else the file.
+    [[nodiscard]] std::string_view feature(const Options& options, std::string_view name) const {
+        const Features own = features_in(options);
+        if (own.contains(name)) return own.at(name);
+        return file_features_.contains(name) ? file_features_.at(name) : "";
     }
 
     void resolve(TypeName& name, std::string_view prefix) {
@@ -199,6 +228,7 @@ private:
     }
 
     File& file_;
+    const Features file_features_ = features_in(file_.options);
     bool is_new_;
     Status status_;
     ExpansionLimit limit_;

@@ -21,7 +21,7 @@ public:
 
     Result<File> run() {
         if (tokens_.peek() == "edition")
-            tokens_.reject("editions are not supported: use proto2 or proto3");
+            tokens_.reject("editions are only supported as a descriptor in base64, not as text");
         if (tokens_.accept("syntax")) {
             tokens_.expect("=");
             file_.syntax = tokens_.string();

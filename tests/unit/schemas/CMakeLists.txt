@@ -1,1 +1,1 @@
-ottla_tests(avro_test.cc json_schema_test.cc protobuf_test.cc)
+ottla_tests(avro_test.cc extreme_values_test.cc json_schema_test.cc protobuf_test.cc)

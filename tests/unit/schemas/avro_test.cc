@@ -105,7 +105,7 @@ TEST_F(Avro, DecimalsAreExactNumbers) {
         EXPECT_EQ(round_trip(schema, number), number);
     for (const char* inexact : {"0.001", "1e23"})
         EXPECT_THAT(round_trip(schema, inexact), HasSubstr("precision 25 and scale 2"));
-    for (const char* text : {R"("5")", R"("100")", R"("N/A")"}) {
+    for (const char* text : {R"("5")", R"("10")", R"("N/A")"}) {
         EXPECT_THAT(round_trip(schema, text), HasSubstr("without quotes"));
         EXPECT_EQ(round_trip(schema, text, Unions::wrapped), text);
     }
