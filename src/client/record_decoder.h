@@ -2,8 +2,8 @@
 // RecordDecoder: converts keys and values that name a schema to JSON. Fetching a schema waits, and
 // decoding does not, so decoding can run on a worker while nothing is being loaded.
 //
-// A long integer also begins with a zero byte. Eight bytes that do not decode are therefore taken
-// to have no schema, and after a few unknown ids they cause no more lookups.
+// A long integer also begins with a zero byte. Eight bytes are therefore taken to have no schema unless
+// they decode, with a schema that belongs to the topic. After a few unknown ids they cause no more lookups.
 #pragma once
 
 #include <array>
@@ -55,10 +55,13 @@ private:
     struct Loaded {
         Result<schemas::SchemaPtr> schema;
         SchemaEntry entry;
+        /// It is registered for the topic, or a part that cannot be an integer has named it.
+        bool belongs_to_topic = false;
     };
     /// The topic, whether it is a key, the id and the guid. An id can differ between contexts.
     using Key = std::tuple<std::string, bool, int32_t, std::string>;
     static std::optional<Key> key_of(const RecordPart& part);
+    Task<Result<bool>> is_registered_for(RecordPart part, const Loaded& loaded);
 
     SchemaClient& registry_;
     schemas::Unions unions_;

@@ -115,6 +115,21 @@ class SchemaTools(CommandCase):
         self.do("ottla produce orders --encode --avro-json", '"5"')
         self.assertEqual(self.records("orders --decode", "%v"), ["5.00", "0.53"])
 
+    def test_eight_bytes_are_only_decoded_with_a_schema_of_their_topic(self):
+        self.register("other-value", avro())
+        long = struct.pack(">q", 25273689)
+        self.do("ottla produce orders --input json", json.dumps(raw_line(key=long, value=long)))
+
+        def decoded():
+            first = json.loads(self.do("ottla consume orders --to-end --decode --output json").stdout.split("\n")[0])
+            return [part for part in ("key", "value") if first.get(part) == {"id": -731457}]
+
+        self.assertEqual(decoded(), [])
+        self.do("ottla produce orders --value-subject other-value", '{"id": 1}')
+        self.assertEqual(decoded(), ["value"])
+        self.register("orders-Order", avro())
+        self.assertEqual(decoded(), ["key", "value"])
+
     def test_headers_name_schemas_and_other_bytes_stay_as_they_are(self):
         self.register("other", avro())
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{self.url}/schemas/ids/1") as response:
