@@ -16,7 +16,7 @@ class Http:
     """A call returns the parsed body, or the error code."""
 
     def __init__(self, port, login=None, tls=None):
-        self.port, self.tls, self.text = port, tls, ""
+        self.port, self.tls, self.text, self.status = port, tls, "", 0
         self.url = f"http://127.0.0.1:{port}"
         self.headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()} if login else {}
 
@@ -33,7 +33,8 @@ class Http:
         finally:
             connection.close()
         result = json.loads(text) if text else None
-        if response.status < 400:
+        self.status = response.status
+        if response.status < 400 or "offsets" in result:
             return result
         assert set(result) == {"error_code", "message"} and str(result["error_code"])[:3] == str(response.status), text
         return result["error_code"]

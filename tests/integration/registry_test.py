@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The schema registry's API, its topic and validation on real brokers. covers web/routes config/http_listeners"""
 
+import base64
 import concurrent.futures
 import hashlib
 import json
@@ -225,6 +226,61 @@ class Api(RegistryCase):
         for text in ('{"type":"string","title":"a"}', '{"title":"a","type":"string"}'):
             self.assertEqual(self.register("j", text, "?normalize=true", schemaType="JSON"), 4)
 
+    def test_a_schema_alone_finds_its_version_whatever_the_metadata(self):
+        self.register("s", avro(), metadata={"properties": {"owner": "a"}})
+        self.register("s", avro("b"), metadata={"properties": {"owner": "b"}})
+        self.api("PUT /config/s", {"defaultMetadata": {"properties": {"tier": "1"}}})
+        self.register("s", avro("c"))
+        for version, schema in enumerate((avro(), avro("b"), avro("c")), 1):
+            self.expect(("POST /subjects/s", {"schema": schema}, self.api(f"GET /subjects/s/versions/{version}")))
+        named = {"schema": avro("c"), "metadata": {"properties": {"owner": "b"}}}
+        self.assertEqual(self.api("POST /subjects/s", named)["version"], 3)
+        self.expect(("POST /subjects/s", named | {"schema": avro()}, 40403))
+        self.api("PUT /mode", {"mode": "READONLY"})
+        self.assertEqual(self.register("s", avro("c")), 3)
+
+    def test_null_removes_a_member_of_a_config(self):
+        self.api("PUT /config", {"compatibilityLevel": "full"})
+        self.api("PUT /config/s", {"alias": "other", "normalize": True, "compatibility": "NONE"})
+        self.expect(
+            ("PUT /config/s", {"alias": None}, {}),
+            ("GET /config/s", {"compatibilityLevel": "NONE", "normalize": True}),
+            ("PUT /config/s", {"compatibility": None, "normalize": None}, {}),
+            ("GET /config/s?defaultToGlobal=true", {"compatibilityLevel": "FULL"}),
+            ("PUT /config/s", {"compatability": "NONE"}, 422),
+        )
+
+    def test_connects_recursive_json_schema_is_followed(self):
+        def tree(kind):
+            node = {"id": "#id1", "type": "object", "properties": {"id": {"type": kind}, "next": {"$ref": "#id1"}}}
+            return compact({"type": "array", "items": node})
+
+        ids = [self.register("t-value", tree(kind), schemaType="JSON") for kind in ("integer", "number", "string")]
+        self.assertEqual(ids, [1, 2, 40901])
+        self.connect().create_topic("t", 1)
+        for value, status in ((1, 200), ("1", 422)):
+            self.broker.rest.produce("t", "jsonschema", {"value": [{"next": {"id": value}}]}, value_schema_id=1)
+            self.assertEqual(self.broker.rest.status, status)
+
+    def test_the_descriptor_of_an_edition_is_stored_with_its_features(self):
+        # edition = "2023"; option features.field_presence = IMPLICIT;
+        # message M { int32 n = 1; M m = 2 [features.message_encoding = DELIMITED]; }
+        descriptor = bytes.fromhex(
+            "2224 0a014d 1209 0a016e180120012805 1214 0a016d18022001280b32022e4d 4205aa01022802"
+            "4205 9203020802 6208 65646974696f6e73 70e807"
+        )
+        self.assertEqual(self.register("t-value", base64.b64encode(descriptor).decode(), schemaType="PROTOBUF"), 1)
+        self.assertEqual(
+            " ".join(self.api("GET /schemas/ids/1")["schema"].split()),
+            "option features = { field_presence: IMPLICIT }; message M { optional int32 n = 1; "
+            "optional .M m = 2 [features = { message_encoding: DELIMITED }]; }",
+        )
+        self.connect().create_topic("t", 1)
+        rest, value = self.broker.rest, {"n": 0, "m": {"n": 7}}
+        rest.produce("t", "protobuf", {"value": value}, value_schema_id=1)
+        self.assertEqual(base64.b64decode(rest.read("t", "binary")[0]), framed(1, b"\0\x13\x08\x07\x14"))
+        self.assertEqual(rest.read("t", "protobuf"), [value])
+
 
 class Limits(RegistryCase):
     def test_stalled_clients_keep_nobody_out_and_a_full_registry_can_be_emptied(self):
@@ -276,6 +332,19 @@ class TakeOver(RegistryCase):
         self.assertEqual([self.register("a", '"int"'), self.register("new", '"null"')], [7, 21])
         self.expect(("DELETE /subjects/a", [1]), ("DELETE /subjects/a?permanent=true", [1]))
         self.assertIsNone(dict(stored(self.broker))[foreign])
+
+    def test_a_cut_emoji_is_read_and_the_id_of_an_unreadable_schema_stays_taken(self):
+        schema = compact({"type": "fixed", "name": "F", "doc": "cut \ud83d", "size": 1})
+        records = [schema_record(subject, 1, n, schema) for n, subject in enumerate(("cut", "lost"), 1)]
+        records = [(key, value.replace("\ud83d", "\\uD83D")) for key, value in records]
+        records.append(schema_record("reassigned", 1, 2, '"int"'))  # as version 0.3.0 did
+        for subject, schema_id in (("broken", 9), (":.c:broken", 20)):
+            key, value = schema_record(subject, 1, schema_id, '{"id":99}')
+            records.append((key, value[:-3]))
+        self.start(records=records)
+        self.expect(("GET /subjects", ["cut", "reassigned"]), ("GET /schemas/ids/2/schema", "int"))
+        self.assertEqual([self.register("cut", text) for text in (schema, json.dumps(json.loads(schema)))], [1, 1])
+        self.assertEqual([self.register(subject, '"long"') for subject in ("new", ":.c:new")], [10, 21])
 
     def test_the_topic_has_one_writer_and_is_handed_back(self):
         self.start("group.initial.rebalance.delay.ms=0")
@@ -343,6 +412,21 @@ class Validation(RegistryCase):
         self.assertEqual(client.produce("t", wire.batch([framed(1)]))[0], 0)
         self.api("DELETE /subjects/t-value")
         self.assertEqual(client.produce("t", wire.batch([framed(1)]))[0], INVALID_RECORD)
+
+    def test_another_context_counts_only_without_the_subject_or_by_an_alias(self):
+        self.start()
+        client = self.connect()
+        client.create_topic("t", 1, {"confluent.value.schema.validation": "true"})
+
+        def accepted():
+            return [n for n in (1, 2) if client.produce("t", wire.batch([framed(n)]))[0] == 0]
+
+        self.assertEqual([self.register(":.c:t-value", '"int"'), self.register("other", '"bytes"')], [1, 1])
+        self.assertEqual(accepted(), [1])
+        self.assertEqual(self.register("t-value", '"string"'), 2)
+        wait_until(lambda: accepted() == [2], 10)
+        self.api("PUT /config/t-value", {"alias": ":.c:t-value"})
+        wait_until(lambda: accepted() == [1], 10)
 
     def test_an_external_registrys_ids_count_and_waiting_batches_keep_their_order(self):
         self.broker = self.enterContext(Broker())

@@ -180,8 +180,10 @@ bool Validator::IdCheck::check(Field& field, std::string_view framed) {
     for (const Version* const schema : find_schemas(*tag)) {
         std::string_view rest = tag->rest;
         subject = subject_for(field, *schema, rest);
-        const std::string stored =
-            state->resolve_alias(qualified(context_of(schema->subject), *subject));
+        // As for a serializer, another context counts only if the default one lacks the subject.
+        std::string stored = state->resolve_alias(*subject);
+        if (stored == *subject && state->latest(stored, Visibility::all) == nullptr)
+            stored = state->resolve_alias(qualified(context_of(schema->subject), *subject));
         const Version* const version = state->find_id_in(stored, schema->id, Visibility::live);
         if (version == nullptr || version->guid != schema->guid) continue;
         field.accepted = framed.substr(0, framed.size() - rest.size());

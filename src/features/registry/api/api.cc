@@ -75,7 +75,7 @@ constexpr Route kRoutes[] = {
     {"PUT", "/config", put_config, kCurrent, Operation::alter_configs},
     {"DELETE", "/config", delete_config, kCurrent, Operation::alter_configs},
     {"GET", "/config/{}", get_config, kCurrent, Operation::describe_configs},
-    {"PUT", "/config/{}", put_config, kCurrent, Operation::alter_configs},
+    {"PUT", "/config/{}", put_subject_config, kCurrent},
     {"DELETE", "/config/{}", delete_config, kCurrent, Operation::alter_configs},
     {"GET", "/mode", get_mode, kCurrent, Operation::describe_configs},
     {"PUT", "/mode", put_mode, kCurrent},

@@ -9,6 +9,7 @@
 #include "base/numbers.h"
 #include "base/printable.h"
 #include "http/message.h"
+#include "schemas/printing.h"
 
 namespace ottla::registry {
 
@@ -129,10 +130,11 @@ Body Call::text_of(const Version& version) const {
         return api_error(kNeedsLaterStage, {});
     if (style.empty()) return version.content->text;
     TRY(const schemas::SchemaPtr schema, cache->parse(state, version));
-    std::string text = schema->formatted_text(style);
+    Result<std::string> text = schemas::try_formatted_text(*schema, style);
+    if (!text) return api_error(kInvalidSchema, text.error().detail);
     // A format that does not apply leaves the stored text as it is.
-    if (text == schema->text()) return version.content->text;
-    return text;
+    if (*text == schema->text()) return version.content->text;
+    return *std::move(text);
 }
 
 ApiResult<void> Call::write_members(JsonWriter& out, const Version& version, Entry entry) const {

@@ -104,6 +104,7 @@ Body test_compatibility(Call& call);
 // scopes.cc
 Body get_config(Call& call);
 Body put_config(Call& call);
+Body put_subject_config(Call& call);
 Body delete_config(Call& call);
 Body get_mode(Call& call);
 Body put_mode(Call& call);

@@ -31,8 +31,11 @@ public:
     /// Serializers read what they write, so WRITE includes READ here, and either includes DESCRIBE_CONFIGS.
     web::ApiResult<void> require(security::Operation operation, std::string_view scope);
     /// For filtering, which is not recorded.
+    [[nodiscard]] bool may(security::Operation operation, std::string_view scope) const {
+        return authorizer_ == nullptr || decide(operation, scope).is_allowed;
+    }
     [[nodiscard]] bool may_read(std::string_view subject) const {
-        return authorizer_ == nullptr || decide(security::Operation::read, subject).is_allowed;
+        return may(security::Operation::read, subject);
     }
     [[nodiscard]] std::vector<Decision>& decisions() { return decisions_; }
 

@@ -14,6 +14,7 @@
 
 #include "base/java_text.h"
 #include "features/registry/api/call.h"
+#include "schemas/printing.h"
 
 namespace ottla::registry {
 
@@ -45,7 +46,11 @@ private:
     /// The ids that this content has in the context.
     [[nodiscard]] std::vector<int32_t> known_ids() const;
     [[nodiscard]] const Version* find_identical(Visibility visibility) const;
-    [[nodiscard]] const Version* find(Visibility visibility) const;
+    [[nodiscard]] const Version* find(Visibility visibility, bool ignores_metadata = false) const;
+    /// Reads the request, and finds it with exactly its metadata.
+    ApiResult<const Version*> find_as_given(Visibility visibility);
+    /// After that, with the metadata that a registration would give it.
+    const Version* find_as_inherited(Visibility visibility);
     [[nodiscard]] bool has_metadata_of(const Version& version) const;
     [[nodiscard]] bool is_satisfied_by(const Version* existing) const;
     [[nodiscard]] ApiResult<void> check_mode() const;
@@ -96,8 +101,11 @@ ApiResult<void> Candidate::read() {
 ApiResult<void> Candidate::parse(Validation validation) {
     if (is_empty()) return api_error(kInvalidSchema, "Empty schema");
     TRY(schema_, call_.cache->parse(state_, context_of(subject_), content_, validation));
-    content_.text = normalizes() ? schema_->normalized_text() : schema_->text();
+    content_.text = schema_->text();
     if (!normalizes()) return {};
+    Result<std::string> normalized = schemas::try_normalized_text(*schema_);
+    if (!normalized) return api_error(kInvalidSchema, normalized.error().detail);
+    content_.text = *std::move(normalized);
     auto& references = content_.references;
     std::ranges::sort(references);
     references.erase(std::ranges::unique(references).begin(), references.end());
@@ -149,20 +157,21 @@ bool Candidate::has_metadata_of(const Version& version) const {
 }
 
 /// Other registries print differently, so a miss by hash proves nothing.
-const Version* Candidate::find(Visibility visibility) const {
+const Version* Candidate::find(Visibility visibility, bool ignores_metadata) const {
     if (const Version* const identical = find_identical(visibility)) return identical;
     const bool is_written_out =
         content_.format == schemas::Format::avro && content_.references.empty();
     for (const Version* const version : call_.cache->equivalents(state_, subject_, *schema_)) {
         const bool has_references =
             is_written_out || version->content->references == content_.references;
-        if (has_references && is_visible(*version, visibility) && has_metadata_of(*version))
+        if (has_references && is_visible(*version, visibility) &&
+            (ignores_metadata || has_metadata_of(*version)))
             return version;
     }
     return nullptr;
 }
 
-ApiResult<const Version*> Candidate::look_up(Visibility visibility) {
+ApiResult<const Version*> Candidate::find_as_given(Visibility visibility) {
     TRY_STATUS(read());
     if (is_empty()) return nullptr;
     // The stored text itself needs no parse, and is found even if our parser would refuse it.
@@ -170,6 +179,23 @@ ApiResult<const Version*> Candidate::look_up(Visibility visibility) {
         return identical;
     TRY_STATUS(parse(Validation::stored_schema));
     return find(visibility);
+}
+
+const Version* Candidate::find_as_inherited(Visibility visibility) {
+    if (!schema_) return nullptr;
+    const Content given = content_;
+    inherit(0);
+    const Version* const found = content_ == given ? nullptr : find(visibility);
+    content_ = given;
+    return found;
+}
+
+ApiResult<const Version*> Candidate::look_up(Visibility visibility) {
+    TRY(const Version* found, find_as_given(visibility));
+    if (found == nullptr) found = find_as_inherited(visibility);
+    // A producer knows only its schema, and the subject's metadata may have changed since that was registered.
+    if (found == nullptr && schema_ && content_.metadata.empty()) found = find(visibility, true);
+    return found;
 }
 
 ApiResult<Messages> Candidate::compare(const Version& old, std::string_view level) const {
@@ -235,7 +261,7 @@ ApiResult<void> Candidate::check_mode() const {
     return {};
 }
 
-/// Takes what the request leaves out from the latest version and the config.
+/// Takes what the request leaves out from the latest version and the config. `next_number` is 0 if no version is added.
 void Candidate::inherit(int64_t next_number) {
     if (const Version* const latest = state_.latest(subject_, Visibility::live)) {
         const std::string own_metadata = content_.metadata;
@@ -251,7 +277,8 @@ void Candidate::inherit(int64_t next_number) {
         merged.merge(SchemaMetadata::of(layer));
         has_metadata = has_metadata || !layer.empty();
     }
-    if (number_ != 0 || merged.properties.contains(SchemaMetadata::kVersionProperty))
+    if (next_number != 0 &&
+        (number_ != 0 || merged.properties.contains(SchemaMetadata::kVersionProperty)))
         merged.properties[SchemaMetadata::kVersionProperty] = std::to_string(next_number);
     if (has_metadata) content_.metadata = merged.to_json();
 }
@@ -295,11 +322,12 @@ Body Candidate::add_version(int64_t number) {
 }
 
 Body Candidate::register_version() {
-    TRY(const Version* existing, look_up(Visibility::live));
+    TRY(const Version* existing, find_as_given(Visibility::live));
     const bool adds_metadata =
         !config_.json("defaultMetadata").empty() || !config_.json("overrideMetadata").empty();
-    if (!adds_metadata && is_satisfied_by(existing))
-        return call_.describe(*existing, Entry::registered);
+    if (existing == nullptr || adds_metadata)
+        existing = id_ < 0 ? find_as_inherited(Visibility::live) : nullptr;
+    if (is_satisfied_by(existing)) return call_.describe(*existing, Entry::registered);
     TRY_STATUS(check_mode());
     // Only new metadata may inherit its schema. Otherwise a misspelled member would pass for a registration.
     if (is_empty() && content_.metadata.empty())

@@ -28,6 +28,7 @@ constexpr ConfigMember kConfigMembers[] = {
     {"validateNewSchemas", Json::Kind::boolean},
     {"validateRules", Json::Kind::boolean},
     {"compatibility", Json::Kind::text},
+    {"compatibilityLevel", Json::Kind::text},
     {"compatibilityPolicy", Json::Kind::text},
     {"compatibilityGroup", Json::Kind::text},
     {"defaultMetadata", Json::Kind::object},
@@ -109,14 +110,26 @@ Body get_config(Call& call) {
 Body put_config(Call& call) {
     TRY(const Json body, web::parse_body(call.request.body));
     Options given;
+    const Options* const old = call.state.options(OptionKind::config, call.subject);
+    Options kept = old == nullptr ? Options() : *old;
+    bool names_member = false;
     for (const ConfigMember& member : kConfigMembers) {
+        if (body.find(member.name) == nullptr) continue;
+        names_member = true;
+        kept.members.erase(
+            std::string(member.name == "compatibility" ? "compatibilityLevel" : member.name));
         if (web::member_of(body, member.name) == nullptr) continue;
         TRY(given.members[std::string(member.name)], read_config_member(body, member));
     }
+    if (!names_member && !body.keys().empty())
+        return api_error(422, "The body has no member of a config, such as 'compatibility'");
     Options merged = given;
-    if (merged.members.erase("compatibility") != 0) {
-        TRY(const std::string level, one_of(kLevels, given.text("compatibility"),
-                                            kInvalidCompatibility, "compatibility level"));
+    merged.members.erase("compatibility");
+    // The first name is the one that GET responds with.
+    for (const char* const name : {"compatibilityLevel", "compatibility"}) {
+        if (!given.members.contains(name)) continue;
+        TRY(const std::string level,
+            one_of(kLevels, given.text(name), kInvalidCompatibility, "compatibility level"));
         merged.members["compatibilityLevel"] = json_string(level);
     }
     if (merged.members.contains("compatibilityPolicy")) {
@@ -131,10 +144,27 @@ Body put_config(Call& call) {
         TRY_STATUS(call.permissions.require(Operation::write, alias));
     }
     TRY_STATUS(call.require_writable());
-    if (const Options* const old = call.state.options(OptionKind::config, call.subject))
-        merged.members.insert(old->members.begin(), old->members.end());
-    call.change.put_options(OptionKind::config, call.subject, merged);
+    merged.members.merge(kept.members);
+    // An empty config would still hide that of the context.
+    if (merged.members.empty()) {
+        call.change.erase_options(OptionKind::config, call.subject);
+    } else {
+        call.change.put_options(OptionKind::config, call.subject, merged);
+    }
     return options_json(given);
+}
+
+/// KafkaJS sets the level after it has registered a schema. A producer may name the level in effect, which stores nothing.
+Body put_subject_config(Call& call) {
+    if (!call.permissions.may(Operation::alter_configs, call.subject) &&
+        call.permissions.may(Operation::write, call.subject)) {
+        const Json body = web::parse_body(call.request.body).value_or(Json());
+        if (body.keys().size() == 1 && ascii_upper(body.text("compatibility").value_or("")) ==
+                                           call.config().text("compatibilityLevel"))
+            return web::json_text(body);
+    }
+    TRY_STATUS(call.permissions.require(Operation::alter_configs, call.subject));
+    return put_config(call);
 }
 
 Body delete_config(Call& call) {

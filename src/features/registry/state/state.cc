@@ -169,6 +169,12 @@ void State::count_guid(const Version& version, int32_t change) {
 }
 
 bool State::put(Version version) {
+    // Version 0.3.0 skipped a schema with an unpaired surrogate and assigned its id again. What it served stays.
+    while (const Version* const old = find_id(context_of(version.subject), version.id)) {
+        if (old->content->text == version.content->text || !old->content->text.contains("\uFFFD"))
+            break;
+        erase(old->subject, old->number);
+    }
     if (const Version* const known = find_id(context_of(version.subject), version.id)) {
         if (known->content->text != version.content->text) return false;
         version.content = known->content;

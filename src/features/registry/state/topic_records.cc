@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/registry/state/topic_records.h"
 
+#include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -88,9 +90,7 @@ struct Replay {
             return true;
         }
         std::optional<Version> read = read_version(subject, number, *value, record);
-        if (read) return state.put(*std::move(read));
-        state.raise_max_id(context_of(subject), stored_number(*value, "id"));
-        return false;
+        return read && state.put(*std::move(read));
     }
 
     void options(OptionKind kind) const {
@@ -145,9 +145,7 @@ struct Replay {
     }
 };
 
-}  // namespace
-
-bool replay(State& state, const StoredRecord& record) {
+bool apply_record(State& state, const StoredRecord& record) {
     const ApiResult<Json> key = web::parse_body(record.key);
     if (!key) return false;
     // Karapace's tombstones are empty values.
@@ -156,6 +154,30 @@ bool replay(State& state, const StoredRecord& record) {
     if (key->integer("seq").value_or(record.offset.value()) != record.offset.value()) return false;
     const ApiResult<Json> value = web::parse_body(*record.value);
     return value && Replay{state, record, *key, &*value}.apply();
+}
+
+/// The value may be no JSON. Quotes inside its strings are escaped, so the text of the schema cannot match.
+void reserve_id(State& state, const StoredRecord& record) {
+    constexpr std::string_view kMember = R"("id")";
+    const std::string_view value = record.value.value_or("");
+    const size_t member = value.find(kMember);
+    if (!record.key.contains("SCHEMA") || member == std::string_view::npos) return;
+    int32_t id = stored_number(web::parse_body(value).value_or(Json()), "id");
+    const size_t digits =
+        std::min(value.find_first_not_of(": \t\r\n\"", member + kMember.size()), value.size());
+    if (id < 0) std::from_chars(value.begin() + digits, value.end(), id);
+    const std::string subject =
+        Json::parse(record.key).value_or(Json()).text("subject").value_or("");
+    state.raise_max_id(context_of(subject), id);
+}
+
+}  // namespace
+
+bool replay(State& state, const StoredRecord& record) {
+    if (apply_record(state, record)) return true;
+    // Records may carry the id of a schema that is skipped, so no other schema may get it.
+    reserve_id(state, record);
+    return false;
 }
 
 std::optional<Version> read_plain_version(const StoredRecord& record) {
