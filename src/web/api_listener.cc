@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "config/descriptors.h"
 #include "http/origin.h"
 #include "http/server.h"
+#include "ottla/workers.h"
+#include "records/codec.h"
 #include "server/connection_quota.h"
 #include "shard/limit_log.h"
 #include "web/authenticator.h"
@@ -49,6 +52,27 @@ ApiResult<void> check_browser(const broker::NodeFacts& node,
                      fmt::format("Browsers are not served under the host name {}, to prevent DNS "
                                  "rebinding. If that name is yours, add it to ottla.console.hosts",
                                  in_quotes(http::host_name(request))));
+}
+
+/// Other values are ignored: some clients name their character set in this header.
+ApiResult<bool> is_gzip(const http::Request& request) {
+    if (request.body.empty()) return false;
+    const std::string encoding = ascii_lower(request.header("content-encoding").value_or(""));
+    for (const char* const other : {"br", "compress", "deflate", "snappy", "zstd"}) {
+        if (encoding == other) return api_error(415, "The only supported Content-Encoding is gzip");
+    }
+    return encoding == "gzip" || encoding == "x-gzip";
+}
+
+ApiResult<void> decompress_body(std::string& body) {
+    GrowingBuffer plain;
+    const Status done = Codecs().decompress(Codec::gzip, as_bytes(body), kMaxBodyBytes, plain);
+    if (!done && done.error().code == ErrorCode::message_too_large)
+        return api_error(
+            413, fmt::format("The decompressed body has more than {} bytes", kMaxBodyBytes));
+    if (!done) return api_error(400, "Cannot read the body: " + done.error().detail);
+    body = as_text(plain.span());
+    return {};
 }
 
 Task<bool> lend(server::Frontend& first) { co_return first.connection_quota()->lend_descriptor(); }
@@ -92,6 +116,7 @@ private:
         co_return Status();
     }
     Task<ApiResult<http::Response>> admit(http::Request request);
+    Task<ApiResult<http::Response>> serve_compressed(http::Request request, std::string user);
     void count(const http::Response& response) {
         (response.status < 400   ? successes_
          : response.status < 500 ? client_errors_
@@ -123,6 +148,9 @@ private:
     Counter& successes_ = response_counter("2xx");
     Counter& client_errors_ = response_counter("4xx");
     Counter& server_errors_ = response_counter("5xx");
+    /// The server counts only the compressed size of a body.
+    Budget decompressed_bytes_{runtime(), static_cast<int64_t>(limits_.body_memory / 2)};
+    Budget decompressing_{runtime(), 1};
     Authenticator authenticator_;
     http::Server server_;
     Background background_;
@@ -191,7 +219,24 @@ Task<ApiResult<http::Response>> ApiListener::admit(http::Request request) {
     if (request.path.size() > 1 && request.path.ends_with('/')) request.path.pop_back();
     // A client whose base URL ends in a slash doubles it.
     if (request.path.starts_with("//")) request.path.erase(0, 1);
+    CO_TRY(const bool is_compressed, is_gzip(request));
+    if (is_compressed) co_return co_await serve_compressed(std::move(request), std::move(user));
     co_return co_await api_.serve(std::move(request), std::move(user));
+}
+
+Task<ApiResult<http::Response>> ApiListener::serve_compressed(http::Request request,
+                                                              std::string user) {
+    // The size is only known afterwards, so one body at a time is outside the budget.
+    (void)co_await decompressing_.take(1);
+    auto decompress = [&] { return decompress_body(request.body); };
+    const ApiResult<void> decompressed = co_await run_on_worker(runtime(), decompress);
+    const int64_t bytes = std::ssize(request.body);
+    if (decompressed) (void)co_await decompressed_bytes_.take(bytes);
+    decompressing_.give_back(1);
+    CO_TRY_STATUS(decompressed);
+    ApiResult<http::Response> response = co_await api_.serve(std::move(request), std::move(user));
+    decompressed_bytes_.give_back(bytes);
+    co_return response;
 }
 
 Task<http::Response> ApiListener::serve(http::Request request) {

@@ -3,10 +3,12 @@
 
 import base64
 import concurrent.futures
+import gzip
 import json
 import pathlib
 import ssl
 import tempfile
+import threading
 import time
 import unittest
 
@@ -101,21 +103,108 @@ class Records(unittest.TestCase):
         self.rest.produce("two/partitions/0", "avro", {"key": 7, "value": True}, key_schema_id=1, value_schema_id=1)
         self.assertEqual(self.rest.read("two", "avro"), [True])
 
-    def test_batches_are_split_and_none_passes_one_that_failed(self):
+    def test_only_the_records_that_the_leader_refuses_fail(self):
+        self.create("table", "--config", "cleanup.policy=compact")
+        records = [{"key": n if n % 2 else None, "value": n} for n in range(3000)]
+        result = self.rest.produce("table/partitions/1", "json", *records)
+        self.assertEqual((self.rest.status, result.get("error_code")), (422, 42206))
+        self.assertEqual([one["offset"] for one in result["offsets"]], [r["key"] and r["key"] // 2 for r in records])
+        self.assertEqual(self.rest.read("table", "json", partition=1), list(range(1, 3000, 2)))
+
+    def test_a_body_may_be_compressed(self):
+        self.create("packed")
+
+        def post(body, encoding="gzip"):
+            headers = {"Content_Type": "application/vnd.kafka.json.v2+json", "Content_Encoding": encoding}
+            self.rest("POST /topics/packed/partitions/0", body, **headers)
+            return self.rest.status
+
+        plain = b'{"records":[{"value":1}]}'
+        packed = gzip.compress(plain)
+        self.assertEqual([post(packed[:-3]), post(plain), post(gzip.compress(b" " * (5 << 20)))], [400, 400, 413])
+        self.assertEqual([post(packed, "br"), post(packed), post(plain, "UTF-8")], [415, 200, 200])
+        self.assertEqual(self.rest.read("packed", "json"), [1, 1])
+
+    def test_a_cut_emoji_is_stored_and_read(self):
+        cut, schema = "a\ud83d", compact({"type": "string", "doc": "\ud83d"})
+        for kind, text, value in (("json", None, cut), ("jsonschema", schema, cut), ("avro", schema, "a\ufffd")):
+            self.create(f"cut-{kind}")
+            self.rest.produce(f"cut-{kind}/partitions/0", kind, {"value": cut}, value_schema=text)
+            self.assertEqual(self.rest.read(f"cut-{kind}", kind), [value])
+
+    def test_a_long_key_is_not_read_with_an_unrelated_schema(self):
+        self.create("longs")
+        key = (self.node.registry.register("unrelated-value", avro(id="long")) << 24 | 0x81A559).to_bytes(8)
+        self.rest.produce("longs/partitions/0", "binary", {"key": base64.b64encode(key).decode()})
+        self.assertEqual(self.rest.read("longs", "avro"), 42203)
+
+    def test_batches_are_split_and_an_oversized_record_fails_alone(self):
         self.create("small", "--config", "max.message.bytes=1000")
         result = self.rest.produce(
             "small", "json", *({"key": 1, "value": "x" * size} for size in (600, 600, 2000, 600))
         )
         self.assertEqual(
             [(one["offset"], one["error_code"]) for one in result["offsets"]],
-            [(0, None), (1, None), (None, 50002), (None, 50002)],
+            [(0, None), (1, None), (None, 50002), (2, None)],
         )
+        self.assertEqual(self.rest.status, 422)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             waiting = pool.submit(
-                self.rest.read, "small", "json", 2, result["offsets"][0]["partition"], "timeout=30000"
+                self.rest.read, "small", "json", 3, result["offsets"][0]["partition"], "timeout=30000"
             )
             cli(self.node, "produce", "small", "--key-separator", ":", stdin=b"1:true")
             self.assertEqual(waiting.result(), [True])
+
+
+class Restarts(unittest.TestCase):
+    def test_records_are_stored_without_a_controller(self):
+        cluster = self.enterContext(LocalCluster(1))
+        rest = Http(free_port())
+        node = cluster.join(f"ottla.rest.listener={rest.url}")
+        wait_until(lambda: rest("GET /brokers") == {"brokers": [1, 2]})
+        cli(node, "topic", "create", "t", "--partitions=2", "--replication-factor=1", "--config=min.insync.replicas=1")
+        wait_until(lambda: rest.read("t", "json") == [])
+        own = next(one["partition"] for one in rest("GET /topics/t/partitions") if one["leader"] == 2)
+        cluster.nodes[0].kill()
+        rest.produce(f"t/partitions/{own}", "json", {"value": 1})
+        self.assertEqual(rest.status, 200, rest.text)
+        node.stop()
+
+    def test_every_record_is_stored_once_and_in_order_while_other_nodes_restart(self):
+        cluster = LocalCluster()
+        node = with_listeners(cluster.nodes[0])
+        self.enterContext(cluster)
+        wait_until(lambda: node.rest("GET /brokers") == {"brokers": [1, 2, 3]})
+        cli(node, "topic", "create", "t", "--partitions", "6")
+        wait_until(lambda: node.rest.read("t", "json") == [])
+        done, counts = threading.Event(), [0] * 6
+
+        def produce(partition):
+            client = Http(node.rest.port)
+            while not done.is_set():
+                client.produce(f"t/partitions/{partition}", "json", {"value": counts[partition]})
+                counts[partition] += 1
+
+        def in_sync():
+            return all(one["in_sync"] for p in node.rest("GET /topics/t/partitions") for one in p["replicas"])
+
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            results = pool.map(produce, range(6))
+            try:
+                for other, how in zip(cluster.nodes[1:], ("stop", "kill"), strict=True):
+                    goal = min(counts) + 20
+                    wait_until(lambda goal=goal: min(counts) > goal and in_sync())
+                    other.restart(how)
+            finally:
+                done.set()
+            list(results)
+        for partition, count in enumerate(counts):
+            values = []
+            while count - 1 not in values and (
+                more := node.rest.read("t", "json", len(values), partition, "timeout=20000")
+            ):
+                values += more
+            self.assertEqual(values, list(range(count)))
 
 
 class Users(unittest.TestCase):
@@ -158,6 +247,10 @@ class Users(unittest.TestCase):
             "PUT /mode/t-value",
         ):
             self.assertEqual([reader(line), writer(line)], [40301, 40301], line)
+        same = {"compatibility": "BACKWARD"}  # KafkaJS sends this after a registration.
+        bodies = (same, {"compatibility": "NONE"}, same | {"normalize": True})
+        self.assertEqual([writer("PUT /config/t-value", body) for body in bodies], [same, 40301, 40301])
+        self.assertEqual([reader("PUT /config/t-value", same), admin("GET /config/t-value")], [40301, 40408])
         self.assertEqual(writer("PUT /config/own", {"alias": "hidden"}), 40301)
         self.assertEqual(writer("PUT /config/own", {"alias": "t-value"}), {"alias": "t-value"})
 

@@ -43,17 +43,7 @@ web::ApiError kafka_error(const Error& error) {
     switch (error.code) {
         case ErrorCode::topic_authorization_failed: return {web::kForbidden, message};
         case ErrorCode::offset_out_of_range: return {400, message};
-        case ErrorCode::broker_not_available:
-        case ErrorCode::kafka_storage_error:
-        case ErrorCode::leader_not_available:
-        case ErrorCode::network_exception:
-        case ErrorCode::not_enough_replicas:
-        case ErrorCode::not_enough_replicas_after_append:
-        case ErrorCode::not_leader_or_follower:
-        case ErrorCode::offset_not_available:
-        case ErrorCode::request_timed_out:
-        case ErrorCode::unknown_topic_or_partition: return {kRetriableKafkaError, message};
-        default: return {kKafkaError, message};
+        default: return {is_transient(error.code) ? kRetriableKafkaError : kKafkaError, message};
     }
 }
 
@@ -121,7 +111,7 @@ Task<ApiResult<RegisteredSchema>> Call::find_schema(size_t field, schemas::Schem
                               static_cast<int32_t>(entry.integer("version").value_or(0)));
     const Result<schemas::SchemaPtr> schema = co_await std::move(parsing);
     if (!schema) co_return api_error(kInvalidSchema, schema.error().detail);
-    co_return RegisteredSchema{tag.id, *schema};
+    co_return RegisteredSchema{tag.id, *schema, entry.text("subject").value_or("")};
 }
 
 }  // namespace ottla::rest

@@ -11,6 +11,7 @@
 #include "contracts/schema_registry.h"
 #include "features/rest/embedded.h"
 #include "features/rest/leaders.h"
+#include "features/rest/producer_pool.h"
 #include "http/message.h"
 #include "metadata/image.h"
 #include "security/permission.h"
@@ -27,6 +28,7 @@ struct Shared {
     /// Parsed and converted records take many times the memory of a request, so these bound the calls that hold some.
     Budget produced_bytes;
     Budget reads;
+    ProducerPool producers{frontend, leaders, background};
 };
 
 using BodyTask = Task<ApiResult<std::string>>;
@@ -43,6 +45,8 @@ struct Call {
     std::optional<int32_t> partition{};
     /// HTTP cannot tell a client to pause, so the response of a user above a quota waits for so long.
     Duration throttle{};
+    /// Of a response with the handler's body.
+    int status = 200;
 
     [[nodiscard]] const broker::Services& services() const { return shared.frontend.services(); }
     [[nodiscard]] Runtime& runtime() const { return shared.frontend.runtime(); }

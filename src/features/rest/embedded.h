@@ -31,6 +31,7 @@ inline constexpr int kKeySchemaMissing = 42201;
 inline constexpr int kValueSchemaMissing = 42202;
 inline constexpr int kConversionFailed = 42203;
 inline constexpr int kInvalidSchema = 42205;
+inline constexpr int kRecordRejected = 42206;
 inline constexpr int kKafkaError = 50002;
 inline constexpr int kRetriableKafkaError = 50003;
 
@@ -55,6 +56,8 @@ struct RegisteredSchema {
     int32_t id = 0;
     /// Null if there is none.
     schemas::SchemaPtr schema;
+    /// The topic's own if that has the schema, else any that does.
+    std::string subject{};
 };
 
 struct Encoding {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Leaders: sends an HTTP user's Produce, Fetch and ListOffsets requests to any broker, which runs them as that user. One on each
+// Leaders: sends an HTTP user's Kafka requests to any broker, which runs them as that user. One on each
 // shard; close it before it is destroyed.
 #pragma once
 
@@ -44,6 +44,7 @@ private:
     };
     static constexpr Forwardable kApis[] = {
         {"rest-produce-11", protocol::ApiKey::produce, 11},
+        {"rest-init-producer-id-4", protocol::ApiKey::init_producer_id, 4},
         {"rest-fetch-12", protocol::ApiKey::fetch, 12},
         {"rest-list-offsets-7", protocol::ApiKey::list_offsets, 7},
     };

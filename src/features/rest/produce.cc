@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Produces the records of a request with acks=all. A batch is sent again only if it was certainly not stored, so the proxy
-// makes no duplicates. After a batch has failed, the later ones of its partition are not sent.
+// Produces the records of a request with acks=all; delivery.h decides about retries. The status is 200 only if every
+// record is stored, because log shippers do not read the body.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -23,25 +25,41 @@ namespace ottla::rest {
 namespace {
 
 constexpr std::chrono::milliseconds kProduceTimeout{10'000};
+/// Without progress. It is longer than the wait for a leader that does not respond.
+constexpr Duration kRetryTimeout = std::chrono::seconds(20);
 constexpr Duration kProduceBackoff = std::chrono::milliseconds(100);
 constexpr size_t kMaxInlineBytes = 4096;
 constexpr int32_t kUnregistered = -1;
 
-bool was_not_stored(ErrorCode code) {
-    return code == ErrorCode::broker_not_available || code == ErrorCode::leader_not_available ||
-           code == ErrorCode::unknown_topic_or_partition || code == ErrorCode::not_enough_replicas;
+/// Nothing if all are stored. An error that a retry may cure decides about the status.
+std::optional<web::ApiError> request_error(std::span<const Delivery::Outcome> outcomes) {
+    const auto rank = [](const Delivery::Outcome& one) {
+        return std::tuple(one.offset < 0, !is_rejection(one.error.code),
+                          is_transient(one.error.code));
+    };
+    const Delivery::Outcome& worst = *std::ranges::max_element(outcomes, {}, rank);
+    if (worst.offset >= 0) return std::nullopt;
+    const web::ApiError error = kafka_error(worst.error);
+    return web::ApiError{is_rejection(worst.error.code) ? kRecordRejected : error.code,
+                         fmt::format("{} of {} records failed, see 'offsets'. Record {}: {}",
+                                     std::ranges::count(outcomes, -1, &Delivery::Outcome::offset),
+                                     outcomes.size(), &worst - outcomes.data(), error.message)};
 }
 
 Task<ApiResult<RegisteredSchema>> schema_in(const Call& call, const Json& body, size_t field) {
     CO_TRY(const auto id, web::integer_in(body, fmt::format("{}_schema_id", kFields[field])));
-    CO_TRY(const auto text, web::text_in(body, fmt::format("{}_schema", kFields[field])));
+    const std::string name = fmt::format("{}_schema", kFields[field]);
+    CO_TRY(const auto text, web::text_in(body, name));
     if (!id && !text) co_return RegisteredSchema();
     if (!schema_format(call.format))
         co_return api_error(422, "A schema needs the Content-Type of avro, jsonschema or protobuf");
     if (!id) {
-        auto parse = [&] {
-            return schemas::parse_schema(*schema_format(call.format), *text, {},
-                                         schemas::Validation::stored_schema);
+        auto parse = [&]() -> Result<schemas::SchemaPtr> {
+            // Unlike a record, a schema does not keep an unpaired surrogate.
+            TRY(const Json given, Json::parse(web::json_text(*body.find(name))));
+            return schemas::parse_schema(*schema_format(call.format),
+                                         given.kind() == Json::Kind::text ? given.value() : *text,
+                                         {}, schemas::Validation::stored_schema);
         };
         const Result<schemas::SchemaPtr> schema = co_await run_on_worker(call.runtime(), parse);
         if (!schema)
@@ -61,29 +79,25 @@ public:
     explicit Production(Call& call) : call_(call) {}
 
     Task<ApiResult<void>> encode();
-    Task<> send_all();
-    [[nodiscard]] std::string response() const;
-    [[nodiscard]] Duration throttle() const { return throttle_; }
+    /// Returns the body of the response.
+    Task<std::string> deliver(Producer& producer);
 
 private:
-    struct Position {
-        int32_t partition = 0;
-        int64_t offset = -1;
-    };
+    using Batches = std::map<int32_t, Buffer>;
 
     void describe_topic();
     /// Only if the records fit them, so that a bad request leaves no version behind.
     Task<ApiResult<void>> register_schemas(std::span<const Json> records);
-    /// The first batch of each of the partitions.
-    Task<Status> send(BrokerId leader, std::vector<int32_t> partitions);
+    /// These add a response for each batch.
+    Task<Status> send(BrokerId leader, Batches batches);
+    Task<> send_round(Batches round);
+    std::string respond(std::span<const Delivery::Outcome> outcomes);
 
     Call& call_;
     Encoding encoding_;
-    /// What is not stored yet, and the last error of each partition.
     EncodedBatches batches_;
-    std::map<int32_t, Error> errors_;
-    std::vector<Position> positions_;
-    Duration throttle_{};
+    size_t record_count_ = 0;
+    std::vector<Delivery::Response> responses_;
 };
 
 void Production::describe_topic() {
@@ -119,7 +133,7 @@ Task<ApiResult<void>> Production::register_schemas(std::span<const Json> records
 
 Task<ApiResult<void>> Production::encode() {
     const bool is_long = call_.request.body.size() > kMaxInlineBytes;
-    auto parse = [this] { return web::parse_body(call_.request.body); };
+    auto parse = [this] { return web::parse_body(call_.request.body, true); };
     CO_TRY(Json body, co_await run_on_worker(call_.runtime(), parse, is_long));
     CO_TRY(const std::span<const Json> records, records_in(body));
     for (size_t field = 0; field < kFields.size(); ++field) {
@@ -127,92 +141,95 @@ Task<ApiResult<void>> Production::encode() {
     }
     describe_topic();
     CO_TRY_STATUS(co_await register_schemas(records));
-    positions_.resize(records.size());
+    record_count_ = records.size();
     auto convert = [&] {
         const Json freed_here = std::move(body);
         return encode_records(records, encoding_);
     };
     CO_TRY(batches_, co_await run_on_worker(call_.runtime(), convert,
                                             is_long || schema_format(call_.format)));
-    for (const auto& [partition, batches] : batches_) {
-        for (const EncodedBatch& batch : batches) {
-            for (const size_t record : batch.records) positions_[record].partition = partition;
-        }
-    }
     co_return ApiResult<void>();
 }
 
-Task<Status> Production::send(BrokerId leader, std::vector<int32_t> partitions) {
+Task<Status> Production::send(BrokerId leader, Batches batches) {
     protocol::ProduceRequest request;
     request.acks = -1;
     request.timeout_ms = kProduceTimeout.count();
     request.topic_data.emplace_back().name = call_.topic->name;
-    for (const int32_t partition : partitions)
-        request.topic_data.back().partition_data.push_back(
-            {partition, batches_.at(partition).front().bytes});
+    for (const auto& [partition, bytes] : batches)
+        request.topic_data.back().partition_data.push_back({partition, bytes});
     auto response = co_await call_.shared.leaders.send(leader, call_.user, std::move(request));
-    if (response && (response->responses.size() != 1 ||
-                     response->responses[0].partition_responses.size() != partitions.size()))
-        response =
-            fail(ErrorCode::network_exception, "the leader's response does not match the request");
-    if (!response) {
-        for (const int32_t partition : partitions) errors_[partition] = response.error();
-        co_return Status();
-    }
-    throttle_ =
-        std::max<Duration>(throttle_, std::chrono::milliseconds(response->throttle_time_ms));
-    for (size_t i = 0; i < partitions.size(); ++i) {
-        const auto& result = response->responses[0].partition_responses[i];
-        if (result.error_code != 0) {
-            errors_[partitions[i]] = {ErrorCode{result.error_code},
-                                      result.error_message.value_or("")};
-            continue;
+    if (response && response->responses.size() == 1) {
+        call_.throttle = std::max<Duration>(call_.throttle,
+                                            std::chrono::milliseconds(response->throttle_time_ms));
+        for (Delivery::Response& one : response->responses[0].partition_responses) {
+            if (batches.erase(one.index) != 0) responses_.push_back(std::move(one));
         }
-        errors_.erase(partitions[i]);
-        std::deque<EncodedBatch>& batches = batches_.at(partitions[i]);
-        int64_t offset = result.base_offset;
-        for (const size_t record : batches.front().records) positions_[record].offset = offset++;
-        batches.pop_front();
+    }
+    for (const auto& [partition, bytes] : batches) {
+        Delivery::Response& failed = responses_.emplace_back();
+        failed.index = partition;
+        failed.error_code =
+            std::to_underlying(response ? ErrorCode::network_exception : response.error().code);
+        failed.error_message =
+            response ? "the leader's response lacks the partition" : response.error().detail;
     }
     co_return Status();
 }
 
-Task<> Production::send_all() {
-    const Instant deadline = call_.runtime().now() + kProduceTimeout;
-    const auto is_retried = [](const auto& entry) { return was_not_stored(entry.second.code); };
-    while (true) {
-        Status may_retry;
-        if (std::ranges::any_of(errors_, is_retried))
-            may_retry = co_await call_.back_off(kProduceBackoff, deadline);
-        std::map<BrokerId, std::vector<int32_t>> by_leader;
-        for (const auto& [partition, batches] : batches_) {
-            const auto error = errors_.find(partition);
-            if (!batches.empty() && (error == errors_.end() || (may_retry && is_retried(*error))))
-                by_leader[call_.leader_of(partition)].push_back(partition);
-        }
-        if (by_leader.empty()) break;
-        std::vector<Task<Status>> sends;
-        sends.reserve(by_leader.size());
-        for (auto& [leader, partitions] : by_leader)
-            sends.push_back(send(leader, std::move(partitions)));
-        (void)co_await when_all(call_.runtime(), std::move(sends));
-    }
+Task<> Production::send_round(Batches round) {
+    std::map<BrokerId, Batches> by_leader;
+    for (auto& [partition, bytes] : round)
+        by_leader[call_.leader_of(partition)][partition] = std::move(bytes);
+    std::vector<Task<Status>> sends;
+    sends.reserve(by_leader.size());
+    for (auto& [leader, batches] : by_leader) sends.push_back(send(leader, std::move(batches)));
+    (void)co_await when_all(call_.runtime(), std::move(sends));
 }
 
-std::string Production::response() const {
+Task<std::string> Production::deliver(Producer& producer) {
+    const bool is_long = call_.request.body.size() > kMaxInlineBytes;
+    Delivery delivery(producer, call_.topic->id, std::move(batches_), record_count_);
+    auto take_responses = [&] {
+        bool has_progress = false;
+        for (const Delivery::Response& one : std::exchange(responses_, {}))
+            has_progress = delivery.on_response(one) || has_progress;
+        return has_progress;
+    };
+    Instant deadline = call_.runtime().now() + kRetryTimeout;
+    while (!delivery.is_done()) {
+        co_await send_round(delivery.next_round());
+        const bool has_errors =
+            std::ranges::any_of(responses_, [](const auto& one) { return one.error_code != 0; });
+        const bool has_progress =
+            co_await run_on_worker(call_.runtime(), take_responses, has_errors);
+        if (has_progress) {
+            deadline = call_.runtime().now() + kRetryTimeout;
+            continue;
+        }
+        const Status waited = co_await call_.back_off(kProduceBackoff, deadline);
+        if (!waited) delivery.give_up();
+    }
+    auto print = [&] { return respond(delivery.outcomes()); };
+    co_return co_await run_on_worker(call_.runtime(), print, is_long);
+}
+
+std::string Production::respond(std::span<const Delivery::Outcome> outcomes) {
     JsonWriter out;
-    out.open('{').key("offsets").open('[');
-    for (const Position& position : positions_) {
-        if (position.offset >= 0) {
-            out.open('{')
-                .key("partition")
-                .number(position.partition)
-                .key("offset")
-                .number(position.offset);
+    out.open('{');
+    if (const std::optional<web::ApiError> error = request_error(outcomes)) {
+        call_.status = error->status();
+        out.key("error_code").number(error->code).key("message").text(error->message);
+    }
+    out.key("offsets").open('[');
+    for (const Delivery::Outcome& outcome : outcomes) {
+        if (outcome.offset >= 0) {
+            out.open('{').key("partition").number(outcome.partition);
+            out.key("offset").number(outcome.offset);
             out.key("error_code").null().key("error").null().close('}');
             continue;
         }
-        const web::ApiError error = kafka_error(errors_.at(position.partition));
+        const web::ApiError error = kafka_error(outcome.error);
         out.open('{').key("partition").null().key("offset").null();
         out.key("error_code").number(error.code).key("error").text(error.message).close('}');
     }
@@ -234,11 +251,9 @@ BodyTask produce_records(Call& call) {
     const ApiResult<void> encoded = co_await production.encode();
     call.shared.produced_bytes.give_back(bytes);
     CO_TRY_STATUS(encoded);
-    co_await production.send_all();
-    auto print = [&] { return production.response(); };
-    std::string response =
-        co_await run_on_worker(call.runtime(), print, call.request.body.size() > kMaxInlineBytes);
-    call.throttle = production.throttle();
+    Producer producer = co_await call.shared.producers.take(call.user);
+    std::string response = co_await production.deliver(producer);
+    call.shared.producers.release(std::move(producer));
     co_return response;
 }
 

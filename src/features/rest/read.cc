@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -40,20 +41,37 @@ ApiResult<int64_t> number_parameter(const http::Request& request,
 }
 
 /// By the field, and the guid and the id of its tag. The subjects of keys and values may be in different contexts.
-using FoundSchemas = std::map<std::tuple<size_t, std::string_view, int32_t>, schemas::SchemaPtr>;
+using FoundSchemas = std::map<std::tuple<size_t, std::string_view, int32_t>, RegisteredSchema>;
+
+/// A long also begins with a zero byte, and what follows can be the id of an unrelated schema: one for values, or one for
+/// another topic's keys. In a copy of a topic, the values have the other topic's schema too.
+bool has_long_key(const FetchedRecord& record,
+                  std::string_view topic,
+                  std::array<std::string_view, 2> subjects) {
+    const FetchedField& key = record.fields[0];
+    if (!key.schema || key.schema_header || key.bytes->size() != sizeof(int64_t)) return false;
+    const auto is_own = [&](size_t field) {
+        return subjects[field].substr(subjects[field].rfind(':') + 1) ==
+               fmt::format("{}-{}", topic, kFields[field]);
+    };
+    return subjects[0].ends_with("-value") ||
+           (subjects[0].ends_with("-key") && !is_own(0) && is_own(1));
+}
 
 Task<ApiResult<void>> attach_schemas(const Call& call, FetchedRecord& record, FoundSchemas& found) {
+    std::array<std::string_view, 2> subjects;
     for (size_t index = 0; index < kFields.size(); ++index) {
         FetchedField& field = record.fields[index];
         const auto tag = field.bytes ? field.framed().tag() : std::nullopt;
         if (!tag) continue;
-        schemas::SchemaPtr& schema = found[{index, tag->guid, tag->id}];
-        if (!schema) {
-            CO_TRY(const RegisteredSchema registered, co_await call.find_schema(index, *tag));
-            schema = registered.schema;
+        RegisteredSchema& registered = found[{index, tag->guid, tag->id}];
+        if (!registered.schema) {
+            CO_TRY(registered, co_await call.find_schema(index, *tag));
         }
-        field.schema = schema;
+        field.schema = registered.schema;
+        subjects[index] = registered.subject;
     }
+    if (has_long_key(record, call.topic->name, subjects)) record.fields[0].schema = nullptr;
     co_return ApiResult<void>();
 }
 

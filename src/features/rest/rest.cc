@@ -97,6 +97,7 @@ private:
     Task<Status> end_calls() {
         shared_.background.stop();
         co_await shared_.leaders.close();
+        co_await shared_.background.close();
         co_return Status();
     }
 
@@ -113,7 +114,7 @@ Task<ApiResult<http::Response>> Rest::serve(http::Request request, std::string u
     CO_TRY(const std::string_view type, negotiate(call, *route));
     if (!request.captures.empty()) CO_TRY_STATUS(call.open_topic(route->operation));
     CO_TRY(const std::string body, co_await route->handler(call));
-    http::Response response = http::make_response(200, body, type);
+    http::Response response = http::make_response(call.status, body, type);
     response.delay = call.throttle;
     co_return response;
 }

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/rest/delivery.h"
+
+#include <deque>
+
+#include "ottla/check.h"
+#include "records/records.h"
+
+namespace ottla::rest {
+namespace {
+
+/// The log has lost the producer's last batches, as after an unclean election.
+bool is_sequence_lost(ErrorCode code) {
+    return code == ErrorCode::out_of_order_sequence_number ||
+           code == ErrorCode::unknown_producer_id;
+}
+
+bool was_not_stored(ErrorCode code) {
+    return code == ErrorCode::broker_not_available || code == ErrorCode::leader_not_available ||
+           code == ErrorCode::unknown_topic_or_partition || code == ErrorCode::not_enough_replicas;
+}
+
+Buffer with_sequence(const Buffer& bytes, ProducerId id, Producer::Position position) {
+    if (id == kNoProducer) return bytes;
+    const BatchView batch(bytes.span());
+    GrowingBuffer copy(bytes.size());
+    copy.append(bytes.span());
+    write_batch_header({copy.data(), copy.size()}, {.last_offset_delta = batch.last_offset_delta(),
+                                                    .base_timestamp = batch.base_timestamp(),
+                                                    .max_timestamp = batch.max_timestamp(),
+                                                    .producer_id = id,
+                                                    .producer_epoch = ProducerEpoch{position.epoch},
+                                                    .base_sequence = position.sequence,
+                                                    .record_count = batch.record_count()});
+    return copy.take();
+}
+
+/// Puts a batch of the records whose indexes `is_kept` accepts before `batches`, unless there are none.
+void prepend_part(std::deque<EncodedBatch>& batches,
+                  const EncodedBatch& whole,
+                  const auto& is_kept) {
+    const BatchView batch(whole.bytes.span());
+    Codecs codecs;
+    BatchBuilder builder(codecs, {});
+    std::vector<size_t> kept;
+    RecordIterator records(batch, batch.payload());
+    for (Record record; records.next(record);) {
+        const auto index = static_cast<size_t>(record.offset_delta);
+        if (!is_kept(index)) continue;
+        builder.append(record);
+        kept.push_back(whole.records[index]);
+    }
+    if (!kept.empty()) batches.push_front({builder.finish().value(), std::move(kept)});
+}
+
+}  // namespace
+
+bool is_transient(ErrorCode code) {
+    switch (code) {
+        case ErrorCode::broker_not_available:
+        case ErrorCode::kafka_storage_error:
+        case ErrorCode::leader_not_available:
+        case ErrorCode::network_exception:
+        case ErrorCode::not_enough_replicas:
+        case ErrorCode::not_enough_replicas_after_append:
+        case ErrorCode::not_leader_or_follower:
+        case ErrorCode::offset_not_available:
+        case ErrorCode::request_timed_out:
+        case ErrorCode::unknown_topic_or_partition: return true;
+        default: return is_sequence_lost(code);
+    }
+}
+
+bool is_rejection(ErrorCode code) {
+    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large ||
+           code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp;
+}
+
+Delivery::Delivery(Producer& producer, Uuid topic, EncodedBatches batches, size_t record_count)
+    : producer_(producer), topic_(topic), batches_(std::move(batches)), outcomes_(record_count) {}
+
+std::map<int32_t, Buffer> Delivery::next_round() {
+    if (producer_.next_epoch == INT16_MAX) give_up();
+    const Producer::Position start{producer_.next_epoch};
+    std::map<int32_t, Buffer> round;
+    for (const auto& [partition, batches] : batches_) {
+        CHECK(!batches.empty(), "a finished partition is removed");
+        const auto [entry, is_new] = producer_.positions.try_emplace({topic_, partition}, start);
+        if (is_new) producer_.next_epoch = static_cast<int16_t>(start.epoch + 1);
+        round[partition] = with_sequence(batches.front().bytes, producer_.id, entry->second);
+    }
+    return round;
+}
+
+bool Delivery::on_response(const Response& response) {
+    const int32_t partition = response.index;
+    const std::pair key(topic_, partition);
+    CHECK(batches_.contains(partition) && producer_.positions.contains(key), "a batch was sent");
+    std::deque<EncodedBatch>& batches = batches_.at(partition);
+    const Error error{ErrorCode{response.error_code}, response.error_message.value_or("")};
+    if (producer_.id == kNoProducer ? was_not_stored(error.code) : is_transient(error.code)) {
+        if (is_sequence_lost(error.code)) producer_.positions.erase(key);
+        in_doubt_[partition] = error;
+        return false;
+    }
+    const bool was_in_doubt = in_doubt_.erase(partition) != 0;
+    if (error.code == ErrorCode::none) {
+        const std::vector<size_t>& records = batches.front().records;
+        int64_t offset = response.base_offset;
+        for (const size_t record : records) outcomes_[record] = {partition, offset++};
+        int32_t& sequence = producer_.positions.at(key).sequence;
+        sequence = sequence_after(sequence, static_cast<int32_t>(records.size()));
+        batches.pop_front();
+    } else if (is_rejection(error.code)) {
+        if (was_in_doubt) producer_.positions.erase(key);
+        drop_rejected(response, error);
+    } else {
+        abandon(partition, error);
+    }
+    if (batches.empty()) batches_.erase(partition);
+    return true;
+}
+
+void Delivery::drop_rejected(const Response& response, const Error& error) {
+    std::deque<EncodedBatch>& batches = batches_.at(response.index);
+    const EncodedBatch batch = std::move(batches.front());
+    batches.pop_front();
+    const size_t count = batch.records.size();
+    std::vector<bool> is_named(count);
+    bool names_any = false;
+    for (const auto& named : response.record_errors) {
+        const auto index = static_cast<size_t>(named.batch_index);
+        if (index >= count) continue;
+        is_named[index] = true;
+        names_any = true;
+        outcomes_[batch.records[index]].error = {error.code,
+                                                 named.batch_index_error_message.value_or("")};
+    }
+    if (names_any) {
+        prepend_part(batches, batch, [&](size_t index) { return !is_named[index]; });
+    } else if (count > 1 && error.code != ErrorCode::invalid_record) {
+        prepend_part(batches, batch, [&](size_t index) { return index >= count / 2; });
+        prepend_part(batches, batch, [&](size_t index) { return index < count / 2; });
+    } else {
+        for (const size_t record : batch.records) outcomes_[record].error = error;
+    }
+}
+
+void Delivery::abandon(int32_t partition, const Error& error) {
+    producer_.positions.erase({topic_, partition});
+    for (const EncodedBatch& batch : std::exchange(batches_.at(partition), {})) {
+        for (const size_t record : batch.records) outcomes_[record].error = error;
+    }
+}
+
+void Delivery::give_up() {
+    const Error unsent{ErrorCode::request_timed_out, "the record was not sent"};
+    for (const auto& [partition, batches] : batches_)
+        abandon(partition, in_doubt_.contains(partition) ? in_doubt_.at(partition) : unsent);
+    batches_.clear();
+}
+
+}  // namespace ottla::rest

@@ -1,0 +1,1 @@
+ottla_tests(delivery_test.cc)
