@@ -27,7 +27,7 @@ from source import Tree  # noqa: E402
 from units import conflicts, with_headers  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MAX_BATCH_FILES = 30
+MAX_BATCH_FILES = 100
 # Puts clang-tidy's heap on huge pages.
 ENVIRONMENT = os.environ | {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"}
 

@@ -96,6 +96,7 @@ BAD = {
     "banned-word": [
         {"src/raft/x.cc": unit(line + "\n")} for line in (
             "auto t = std::chrono::steady_clock::now();", "std::random_device device;", "int x = rand();",
+            "int __count;", "class _Log;",
             "std::uniform_int_distribution<int> d(0, 9);", "std::thread worker;", "std::mutex lock;",
             "std::atomic<int> count;", "thread_local int here;", 'auto h = getenv("HOME");', "::fsync(fd);",
             "pwrite(fd, p, n, 0);", "using namespace std;", "std::function<void()> f;", 'printf("x");',

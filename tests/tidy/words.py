@@ -53,6 +53,8 @@ BANNED = [
      "only third parties throw; catch them where they are called"),
     (r"\bshrink_to_fit\b", (), "it does nothing without exceptions: use base/capacity.h"),
     (r"\bthrow\b", ("src/io/", "bench/"), "errors are values: return Error"),
+    (r"\b_(?!Exit\b|SC_|_\w+__\b|_(builtin_|crc32|cxa_|is_|m128i\b|int128|remove_cvref\b))[_A-Z]\w*", (),
+     "such names are reserved for the compiler and its library"),
 ]
 _BANNED = [(re.compile(pattern), allowed, instead) for pattern, allowed, instead in BANNED]
 
