@@ -354,15 +354,18 @@ Offset Raft::where_logs_part(const LogEnd& diverging) const {
 Status Raft::truncate(Offset end) {
     const Offset committed = std::max(committed_end(), Offset{is_founded_ ? 1 : 0});
     if (end < committed) {
+        const std::string leader = state_.leader == kNoBroker
+                                       ? "the leader"
+                                       : fmt::format("node {}, the leader in epoch {},",
+                                                     state_.leader.value(), state_.epoch.value());
         return fail(
             ErrorCode::inconsistent_cluster_id,
-            fmt::format("the metadata log of node {}, the leader in epoch {}, diverges at offset "
+            fmt::format("the metadata log of {} diverges at offset "
                         "{}, below the committed offset {}: controllers have started from older "
                         "copies of their disks, or two clusters share one cluster.id. This node's "
                         "metadata log is intact. Keep its disk: `ottla quorum recover` compares "
                         "the copies, and continues with the one that you choose",
-                        state_.leader.value(), state_.epoch.value(), end.value(),
-                        committed.value()));
+                        leader, end.value(), committed.value()));
     }
     if (end >= log_end_) return {};
     log_end_ = end;

@@ -134,7 +134,7 @@ Result<bool> Raft::check_lineage(const FetchRequest& request, const FetchAnswer&
     const bool is_exact = agreement.is_exact || (agreement.end == Offset{0} && !response.snapshot);
     if (agreement.end == log_end_ || !is_exact || response.diverging) return true;
     // The leader could not tell from the epochs, or offers a snapshot.
-    if (role_ != Role::follower) return true;
+    if (role_ != Role::follower || faults_.planted("ignore-metadata-divergence")) return true;
     TRY_STATUS(truncate(agreement.end));
     return false;
 }

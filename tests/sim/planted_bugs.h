@@ -181,7 +181,7 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     // A vote is answered before `quorum-state` has it.
     {"vote-before-durable", {"quorum"}, {"would make it forget"}},
     // A voter votes for a candidate whose metadata log has less than its own.
-    {"vote-for-shorter-log", {"quorum"}, {"another committed batch"}},
+    {"vote-for-shorter-log", {"quorum"}, {"another committed batch", "below the committed offset"}},
     // A voter that has voted in an epoch votes for a second candidate too.
     {"vote-twice", {"quorum"}, {"would make it forget"}},
     // Replicas that are being added count towards min ISR.
