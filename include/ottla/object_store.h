@@ -7,9 +7,9 @@
 //     other content. A `remove` that failed may also have happened.
 //  3. Lists are in no order, and may miss what is changing.
 //  4. Stored bytes may be corrupt; only checksums find that.
-//  5. A call is one attempt, and returns by its deadline. The caller retries.
+//  5. A call is one attempt, and the caller retries. Its deadline limits stalls: progress moves it.
 //
-// Keys are relative to the configured prefix, or to the bucket if they begin with '/'.
+// Keys are relative to the configured prefix. For `get` alone, one that begins with '/' is relative to the bucket.
 // Errors: not_found (the object, never the bucket or the folder itself),
 // invalid_config (wrong bucket, region, credentials or clock: the operator must act), throttling_quota_exceeded (slow
 // down), request_timed_out and io_error (unavailable), cancelled. Their details contain no secret.
@@ -53,6 +53,9 @@ struct ObjectPage {
     std::vector<ObjectInfo> objects;  ///< may be empty although more follow
     std::string next;                 ///< empty on the last page
 };
+
+/// How long a call with so many bytes may show no progress. Buffers on the way hide that of a few MiB.
+Duration stall_timeout(uint64_t bytes);
 
 class ObjectStore {
 public:

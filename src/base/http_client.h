@@ -20,6 +20,8 @@ struct HttpRequest {
     ObjectBody* stream = nullptr;
     /// A larger successful response is an error.
     size_t max_response_bytes = size_t{1} << 20U;
+    /// Progress moves the deadline, also that of other requests while this one waits for a connection.
+    bool limits_only_stalls = false;
     bool bypasses_proxy = false;
     bool verifies_certificate = true;
     /// A client certificate, and trusted certificates instead of the default ones.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "ottla/object_store.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace ottla {
@@ -20,6 +22,12 @@ private:
 };
 
 }  // namespace
+
+Duration stall_timeout(uint64_t bytes) {
+    constexpr uint64_t kMaxBufferedBytes = 8U << 20U;
+    constexpr uint64_t kBytesPerSecond = 256U << 10U;
+    return std::chrono::seconds(10 + (std::min(bytes, kMaxBufferedBytes) / kBytesPerSecond));
+}
 
 Task<Status> ObjectStore::put_bytes(std::string key, Buffer bytes, Instant deadline) {
     BufferBody body(std::move(bytes));

@@ -26,10 +26,10 @@ using TransferPtr = std::shared_ptr<CurlTransfer>;
 /// Owns the connections. Its thread may outlive the client, because libcurl can wait for a DNS lookup that hangs.
 class CurlLoop {
 public:
-    CurlLoop(const Curl& curl, WebDefaults defaults, std::string trusted)
+    CurlLoop(const Curl& curl, WebDefaults defaults, CurlTrust trust)
         : curl_(curl),
           defaults_(std::move(defaults)),
-          trusted_(std::move(trusted)),
+          trust_(std::move(trust)),
           multi_(curl.multi_init(), curl.multi_cleanup) {}
 
     bool keep_connections(size_t count) {
@@ -72,7 +72,7 @@ private:
         std::vector<TransferPtr> transfers = std::exchange(submitted_, {});
         lock.unlock();
         for (TransferPtr& transfer : transfers) {
-            const Result<CURL*> handle = transfer->open(defaults_, trusted_);
+            const Result<CURL*> handle = transfer->open(defaults_, trust_);
             if (handle && curl_.multi_add_handle(multi_.get(), *handle) == CURLM_OK) {
                 active_.emplace_back(*handle, std::move(transfer));
             } else {
@@ -97,13 +97,20 @@ private:
         curl_.multi_remove_handle(multi_.get(), handle);
         const auto found =
             std::ranges::find(active_, handle, &std::pair<CURL*, TransferPtr>::first);
-        found->second->finish(code);
+        const bool is_untrusted =
+            code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
+        if (is_untrusted && found->second->skips_ca_folder()) {
+            trust_.needs_folder = true;
+            submit(found->second);
+        } else {
+            found->second->finish(code);
+        }
         active_.erase(found);
     }
 
     const Curl& curl_;
     const WebDefaults defaults_;
-    const std::string trusted_;
+    CurlTrust trust_;
     const std::unique_ptr<CURLM, decltype(Curl::multi_cleanup)> multi_;
     std::list<std::pair<CURL*, TransferPtr>> active_;
     std::mutex mutex_;
@@ -125,18 +132,21 @@ public:
 
     Task<Result<HttpResponse>> send(HttpRequest request, Instant deadline) override {
         const bool is_upload = request.stream != nullptr;
+        Runtime& runtime = bell_.runtime();
+        std::optional<Duration> max_stall;
+        if (request.limits_only_stalls && deadline != kNever) max_stall = deadline - runtime.now();
+        // The requests in front either make progress or time out.
+        const Instant queued_until = max_stall ? kNever : deadline;
         if (is_upload)
-            CO_TRY_STATUS(co_await with_deadline(bell_.runtime(), uploads_.take(1), deadline));
-        const Status admitted =
-            co_await with_deadline(bell_.runtime(), connections_.take(1), deadline);
-        Result<HttpResponse> response;
-        if (admitted) {
-            response = co_await perform(std::move(request), deadline);
-            connections_.give_back(1);
-        } else {
-            response =
-                fail(ErrorCode::request_timed_out, "no connection became free within the timeout");
-        }
+            CO_TRY_STATUS(co_await with_deadline(runtime, uploads_.take(1), queued_until));
+        const Status admitted = co_await with_deadline(runtime, connections_.take(1), queued_until);
+        if (max_stall) deadline = std::max(deadline, last_response_ + *max_stall);
+        Result<HttpResponse> response =
+            fail(ErrorCode::request_timed_out, "no connection became free within the timeout");
+        if (admitted && runtime.now() < deadline)
+            response = co_await perform(std::move(request), deadline, max_stall);
+        if (response) last_response_ = runtime.now();
+        if (admitted) connections_.give_back(1);
         if (is_upload) uploads_.give_back(1);
         co_return response;
     }
@@ -144,7 +154,9 @@ public:
     void close() override { bell_.close(); }
 
 private:
-    Task<Result<HttpResponse>> perform(HttpRequest request, Instant deadline) {
+    Task<Result<HttpResponse>> perform(HttpRequest request,
+                                       Instant deadline,
+                                       std::optional<Duration> max_stall) {
         CO_TRY_STATUS(bell_.check_open());
         if (!thread_) {
             auto started =
@@ -156,14 +168,21 @@ private:
         const auto transfer =
             std::make_shared<CurlTransfer>(*curl_library(), std::move(request), bell_.button());
         loop_->submit(transfer);
-        const Status finished = co_await wait_for(*transfer, stream, deadline);
+        const Status finished = co_await wait_for(*transfer, stream, deadline, max_stall);
         if (finished) co_return transfer->take_result();
         transfer->abandon();
         loop_->wake();
         co_return std::unexpected(finished.error());
     }
 
-    Task<Status> wait_for(CurlTransfer& transfer, ObjectBody* stream, Instant deadline) {
+    Task<Status> wait_for(CurlTransfer& transfer,
+                          ObjectBody* stream,
+                          Instant deadline,
+                          std::optional<Duration> max_stall) {
+        constexpr Duration kProgressInterval = std::chrono::seconds(1);
+        constexpr Duration kMaxDrainTime = std::chrono::minutes(2);
+        const Instant began = bell_.runtime().now();
+        uint64_t progress = 0;
         for (uint64_t position = 0; !transfer.is_done();) {
             if (stream != nullptr && position < stream->size() && transfer.wants_piece()) {
                 CO_TRY(Buffer piece, co_await stream->read(position));
@@ -172,7 +191,12 @@ private:
                 loop_->wake();
                 if (transfer.is_done()) break;
             }
-            CO_TRY_STATUS(co_await bell_.wait(deadline));
+            const Instant now = bell_.runtime().now();
+            const uint64_t before = std::exchange(progress, position + transfer.progress());
+            // The slower a transfer has been, the longer the buffers on its way take to drain.
+            if (max_stall && progress != before)
+                deadline = now + *max_stall + std::min<Duration>(now - began, kMaxDrainTime);
+            CO_TRY_STATUS(co_await bell_.wait(std::min(deadline, now + kProgressInterval)));
         }
         co_return Status();
     }
@@ -181,6 +205,7 @@ private:
     const std::shared_ptr<CurlLoop> loop_;
     Budget connections_;
     Budget uploads_;
+    Instant last_response_;
     std::optional<Thread> thread_;
 };
 
@@ -188,11 +213,15 @@ private:
 
 Result<std::unique_ptr<HttpClient>> make_curl_client(IoHome& shard,
                                                      const WebDefaults& defaults,
-                                                     size_t max_connections) {
+                                                     size_t max_connections,
+                                                     const std::string& ca_file) {
     const Result<Curl>& curl = curl_library();
     if (!curl) return std::unexpected(curl.error());
-    TRY(std::string trusted, defaults.read_trusted ? defaults.read_trusted() : std::string());
-    auto loop = std::make_shared<CurlLoop>(*curl, defaults, std::move(trusted));
+    CurlTrust trust{.pem = {}, .file = ca_file};
+    if (ca_file.empty() && defaults.read_trusted) {
+        TRY(trust.pem, defaults.read_trusted());
+    }
+    auto loop = std::make_shared<CurlLoop>(*curl, defaults, std::move(trust));
     if (!loop->keep_connections(max_connections))
         return fail(ErrorCode::io_error, "libcurl failed to start");
     return std::make_unique<CurlClient>(shard, std::move(loop),

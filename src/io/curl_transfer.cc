@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/curl_transfer.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,7 +19,6 @@ namespace ottla::io {
 namespace {
 
 constexpr long kConnectTimeoutSeconds = 10;
-constexpr long kStallTimeoutSeconds = 60;
 /// S3 closes a connection after 20 idle seconds.
 constexpr long kMaxIdleSeconds = 15;
 constexpr long kTransferBufferBytes = 128L * 1024;
@@ -37,7 +40,7 @@ void CurlTransfer::supply(Buffer piece) {
     has_next_piece_ = true;
 }
 
-Result<CURL*> CurlTransfer::open(const WebDefaults& defaults, const std::string& trusted) {
+Result<CURL*> CurlTransfer::open(const WebDefaults& defaults, const CurlTrust& trust) {
     TRY(const WebAddress address, parse_web_address(curl_, request_.url));
     CurlHandle& handle = handle_.emplace(curl_, request_.url);
     handle.set_proxy(address, defaults);
@@ -45,10 +48,15 @@ Result<CURL*> CurlTransfer::open(const WebDefaults& defaults, const std::string&
     if (address.is_https) {
         WebRequest tls;
         const TlsProfile own = request_.tls ? *request_.tls : TlsProfile();
-        tls.trusted = own.trusted.empty() ? trusted : own.trusted;
+        tls.trusted = own.trusted.empty() ? trust.pem : own.trusted;
         tls.client_certificates = own.certificates;
         tls.client_key = own.key;
         handle.set_tls(tls);
+        const bool has_file = tls.trusted.empty() && !trust.file.empty();
+        skips_ca_folder_ = tls.trusted.empty() && !has_file && !trust.needs_folder;
+        if (has_file) handle.set(CURLOPT_CAINFO, trust.file.c_str());
+        if (has_file || skips_ca_folder_)
+            handle.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
         handle.set(CURLOPT_SSL_VERIFYPEER, request_.verifies_certificate ? 1L : 0L);
         handle.set(CURLOPT_SSL_VERIFYHOST,
                    request_.verifies_certificate && own.checks_host ? 2L : 0L);
@@ -58,8 +66,10 @@ Result<CURL*> CurlTransfer::open(const WebDefaults& defaults, const std::string&
     handle.set(CURLOPT_PATH_AS_IS, 1L);
     handle.set(CURLOPT_CUSTOMREQUEST, request_.method.c_str());
     handle.set(CURLOPT_CONNECTTIMEOUT, kConnectTimeoutSeconds);
-    handle.set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-    handle.set(CURLOPT_LOW_SPEED_TIME, kStallTimeoutSeconds);
+    handle.set(CURLOPT_SOCKOPTFUNCTION, &on_socket);
+    handle.set(CURLOPT_NOPROGRESS, 0L);
+    handle.set(CURLOPT_XFERINFOFUNCTION, &on_progress);
+    handle.set(CURLOPT_XFERINFODATA, this);
     handle.set(CURLOPT_MAXAGE_CONN, kMaxIdleSeconds);
     handle.set(CURLOPT_BUFFERSIZE, kTransferBufferBytes);
     handle.set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -96,6 +106,22 @@ void CurlTransfer::set_body() {
 void CurlTransfer::resume_if_supplied() {
     if (has_next_piece_ && std::exchange(is_paused_, false))
         curl_.easy_pause(handle_->get(), CURLPAUSE_CONT);
+}
+
+/// A full send buffer would hide the progress of a slow upload for minutes.
+int CurlTransfer::on_socket(void* /*unused*/, curl_socket_t socket, curlsocktype /*purpose*/) {
+    const int max_unsent = 2 * kTransferBufferBytes;
+    (void)::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &max_unsent, sizeof max_unsent);
+    return CURL_SOCKOPT_OK;
+}
+
+int CurlTransfer::on_progress(void* transfer,
+                              curl_off_t /*to_receive*/,
+                              curl_off_t received,
+                              curl_off_t /*to_send*/,
+                              curl_off_t sent) {
+    static_cast<CurlTransfer*>(transfer)->progress_ = static_cast<uint64_t>(received + sent);
+    return 0;
 }
 
 size_t CurlTransfer::on_read(char* into, size_t /*one*/, size_t capacity, void* transfer) {

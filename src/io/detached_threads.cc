@@ -16,6 +16,7 @@ struct DetachedThreads::Job {
     std::shared_ptr<Doorbell::Button> button;
     Status result;
     std::atomic<bool> is_done{false};
+    std::atomic<bool> is_started{false};
 };
 
 struct DetachedThreads::State {
@@ -27,10 +28,12 @@ struct DetachedThreads::State {
             const std::shared_ptr<Job> job = std::move(queued.front());
             queued.pop_front();
             ++running;
+            job->is_started = true;
             lock.unlock();
             job->result = std::exchange(job->function, nullptr)();
             lock.lock();
             --running;
+            ++finished;
             job->is_done = true;
             if (job->button) job->button->ring();
         }
@@ -41,6 +44,7 @@ struct DetachedThreads::State {
     std::deque<std::shared_ptr<Job>> queued;
     size_t threads = 0;
     size_t running = 0;
+    std::atomic<size_t> finished{0};
     bool is_closed = false;
 };
 
@@ -77,7 +81,17 @@ Task<Status> DetachedThreads::run(Doorbell& bell,
     const auto job = std::make_shared<Job>(std::move(function), bell.button());
     CO_TRY_STATUS(push(job));
     Status waited;
-    while (waited && !job->is_done) waited = co_await bell.wait(deadline);
+    const Duration timeout = deadline - bell.runtime().now();
+    size_t finished = state_->finished;
+    for (bool was_queued = true; waited && !job->is_done;) {
+        const Instant now = bell.runtime().now();
+        if (now >= deadline && was_queued && finished != state_->finished) {
+            finished = state_->finished;
+            was_queued = !job->is_started;
+            deadline = now + timeout;
+        }
+        waited = co_await bell.wait(deadline);
+    }
     if (waited) co_return job->result;
     const std::lock_guard lock(state_->mutex);
     std::erase(state_->queued, job);

@@ -18,7 +18,8 @@ public:
     DetachedThreads& operator=(const DetachedThreads&) = delete;
     ~DetachedThreads();
 
-    /// After a timeout or `bell.close()`, a function that has not started is dropped.
+    /// After a timeout or `bell.close()`, a function that has not started is dropped. Until it starts,
+    /// each function that ends moves its deadline.
     Task<Status> run(Doorbell& bell, std::function<Status()> function, Instant deadline);
     /// Runs and destroys the function on a thread of the pool, unobserved.
     void post(std::function<Status()> function);

@@ -66,6 +66,7 @@ private:
                        ObjectBody& body,
                        Instant deadline) {
         for (uint64_t position = 0;;) {
+            const Instant began = bell_.runtime().now();
             Buffer piece;
             if (position < body.size()) {
                 CO_TRY(piece, co_await body.read(position));
@@ -77,6 +78,7 @@ private:
             };
             CO_TRY_STATUS(co_await threads_->writes.run(bell_, std::move(call), deadline));
             if (is_last) co_return Status();
+            if (deadline != kNever) deadline = deadline + (bell_.runtime().now() - began);
         }
     }
 

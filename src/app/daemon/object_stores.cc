@@ -50,15 +50,15 @@ Result<ObjectStores> open_object_stores(io::Backend& backend, const Settings& se
         TRY_STATUS(check_outside_log_dirs(config->folder, settings));
         return io::make_folder_stores(shards, config->folder, config->prefix);
     }
-    io::WebDefaults web = java_web_options();
-    if (const std::string bundle = remote::first_variable(environment, {"AWS_CA_BUNDLE"});
-        !bundle.empty())
-        web.read_trusted = [bundle] { return read_text_file(bundle); };
+    const io::WebDefaults web = java_web_options();
+    const std::string bundle = remote::first_variable(environment, {"AWS_CA_BUNDLE"});
+    if (const auto text = bundle.empty() ? std::string() : read_text_file(bundle); !text)
+        return fail(ErrorCode::invalid_config, config->location() + ": " + text.error().detail);
     const auto count = static_cast<uint32_t>(shards.size());
     const auto connections = static_cast<size_t>(broker::store_connections(settings, count));
     ObjectStores stores;
     for (uint32_t i = 0; i < count; ++i) {
-        auto http = io::make_curl_client(*shards[i], web, connections);
+        auto http = io::make_curl_client(*shards[i], web, connections, bundle);
         if (!http)
             return fail(ErrorCode::invalid_config, config->location() + ": " + http.error().detail);
         const Ports ports = backend.ports(ShardIndex{i});

@@ -9,7 +9,6 @@
 #include "base/iso_time.h"
 #include "base/numbers.h"
 #include "base/printable.h"
-#include "remote/store/store_config.h"
 #include "remote/store/xml.h"
 
 namespace ottla::remote {
@@ -30,8 +29,7 @@ constexpr KnownS3Error kKnownS3Errors[] = {
     {"SignatureDoesNotMatch", ErrorCode::invalid_config, "the secret key is wrong", true},
     {"ExpiredToken", ErrorCode::invalid_config, "the session token has expired", true},
     {"InvalidToken", ErrorCode::invalid_config, "the session token is invalid", true},
-    {"AccessDenied", ErrorCode::invalid_config,
-     "the credentials lack the permission to list, get, put or delete", true},
+    {"AccessDenied", ErrorCode::invalid_config, "the credentials lack the permission", true},
     {"RequestTimeTooSkewed", ErrorCode::invalid_config,
      "this node's clock differs too much from the store's"},
     {"AuthorizationHeaderMalformed", ErrorCode::invalid_config,
@@ -50,6 +48,21 @@ XmlElement error_document(const HttpResponse& response) {
     return parse_xml(response.body.text()).value_or(XmlElement());
 }
 
+/// It names the missing permission, which may be one of KMS.
+std::string message_of(const XmlElement& error, const AwsCredentials& credentials) {
+    constexpr size_t kMaxLength = 600;
+    constexpr std::string_view kHidden = "[hidden]";
+    std::string text = error.find("Message");
+    for (const std::string& secret :
+         {credentials.session_token, credentials.secret_key, credentials.access_key}) {
+        if (secret.empty()) continue;
+        for (size_t at = text.find(secret); at != std::string::npos;
+             at = text.find(secret, at + kHidden.size()))
+            text.replace(at, secret.size(), kHidden);
+    }
+    return text.empty() ? text : ": " + printable(text, kMaxLength);
+}
+
 }  // namespace
 
 std::string status_and_code(const HttpResponse& response) {
@@ -57,12 +70,15 @@ std::string status_and_code(const HttpResponse& response) {
     return fmt::format("HTTP {}{}{}", response.status, code.empty() ? "" : " ", code);
 }
 
-S3Error classify_s3_error(const HttpResponse& response, std::string_view region) {
-    const auto error = [&response](ErrorCode code, std::string_view meaning) {
-        return Error{code, fmt::format("{} ({})", meaning, status_and_code(response))};
+S3Error classify_s3_error(const HttpResponse& response,
+                          std::string_view region,
+                          const AwsCredentials& credentials) {
+    const XmlElement document = error_document(response);
+    const auto error = [&](ErrorCode code, std::string_view meaning) {
+        return Error{code, fmt::format("{} ({}{})", meaning, status_and_code(response),
+                                       message_of(document, credentials))};
     };
     const int status = response.status;
-    const XmlElement document = error_document(response);
     const auto header = response.headers.find("x-amz-bucket-region");
     const std::string actual =
         header != response.headers.end() ? header->second : document.find("Region");
@@ -77,6 +93,8 @@ S3Error classify_s3_error(const HttpResponse& response, std::string_view region)
     }
     if (status == 429)
         return {error(ErrorCode::throttling_quota_exceeded, "the store is throttling requests")};
+    if (status == 501)
+        return {error(ErrorCode::invalid_config, "the store does not support this request")};
     if (status >= 500 || status == 408 || status == 409)
         return {error(ErrorCode::io_error, "the store is unavailable")};
     // A 404 without S3's code may come from a proxy, and says nothing about the object.

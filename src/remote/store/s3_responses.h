@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What S3's responses mean. Of an error only the code is quoted, because its other fields can repeat credentials.
+// What S3's responses mean. Of an error only the code and the message are quoted, without the credentials that it may repeat.
 #pragma once
 
 #include <string>
@@ -7,6 +7,7 @@
 
 #include "base/http_client.h"
 #include "ottla/object_store.h"
+#include "remote/store/store_config.h"
 
 namespace ottla::remote {
 
@@ -16,8 +17,10 @@ struct S3Error {
     bool is_of_credentials = false;
 };
 
-/// For a status of 300 or more. `region` is that of the request.
-S3Error classify_s3_error(const HttpResponse& response, std::string_view region);
+/// For a status of 300 or more. `region` and `credentials` are those of the request.
+S3Error classify_s3_error(const HttpResponse& response,
+                          std::string_view region,
+                          const AwsCredentials& credentials = {});
 /// "HTTP 403 AccessDenied"
 std::string status_and_code(const HttpResponse& response);
 /// ListObjectsV2. The keys lose `prefix`.

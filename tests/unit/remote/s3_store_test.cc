@@ -101,9 +101,11 @@ TEST_F(S3StoreTest, OnlyTheRequestedRangeIsAccepted) {
 
 TEST_F(S3StoreTest, ErrorsAreClassifiedAndRepeatNoSecret) {
     const auto code = [this](int status, const std::string& name) {
-        respond(status, "<Error><Code>" + name + "</Code><Message>SECRET</Message></Error>");
+        respond(status,
+                "<Error><Code>" + name + "</Code><Message>kms:Decrypt SECRET</Message></Error>");
         const Error error = get().error();
         EXPECT_FALSE(error.detail.contains("SECRET"));
+        EXPECT_TRUE(name == "<" || error.detail.contains("kms:Decrypt"));
         return error.code;
     };
     EXPECT_EQ(code(404, "NoSuchKey"), ErrorCode::not_found);
@@ -123,6 +125,23 @@ TEST_F(S3StoreTest, Status200AloneIsNoSuccess) {
     EXPECT_FALSE(run(store->list("", "", kNever)));
     respond(200, "<DeleteResult><Error><Code>InternalError</Code></Error></DeleteResult>");
     EXPECT_FALSE(run(store->remove({"k"}, kNever)));
+}
+
+TEST_F(S3StoreTest, AThrottledUploadIsNotReadAgainForItsChecksum) {
+    struct CountedBody final : ObjectBody {
+        [[nodiscard]] uint64_t size() const override { return 3; }
+        Task<Result<Buffer>> read(uint64_t position) override {
+            ++reads;
+            co_return Buffer::copy_of("abc").slice(position, 1);
+        }
+        int reads = 0;
+    } body;
+    for (int attempt = 0; attempt < 3; ++attempt) {
+        respond(503, "<Error><Code>SlowDown</Code></Error>");
+        EXPECT_FALSE(run(store->put("k", body, kNever)));
+        EXPECT_EQ(http->requests.back().headers["content-md5"], "kAFQmDzST7DWlj99KOF/cg==");
+    }
+    EXPECT_EQ(body.reads, 3);
 }
 
 TEST_F(S3StoreTest, ARegionIsLearnedUnlessItIsConfigured) {
