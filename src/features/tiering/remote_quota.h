@@ -21,19 +21,26 @@ public:
     };
 
     RemoteQuota(const broker::Services& services, Background& background, Keys keys)
-        : Sharded(services.router), services_(services), background_(background), keys_(keys) {}
+        : Sharded(services.router),
+          services_(services),
+          background_(background),
+          keys_(keys),
+          queue_(runtime(), 1) {}
 
-    /// Waits until the rate is within the limit, and counts `bytes`. Without a limit it does not suspend.
+    /// Waits, in the order of the calls, until the limit allows `bytes`. Without a limit it does not suspend.
     Task<Status> take(uint64_t bytes);
 
 private:
+    [[nodiscard]] int64_t limit() const;
+    Task<Status> take_in_order(uint64_t bytes);
     /// Zero if the bytes were counted.
-    Task<Duration> try_take(uint64_t bytes, int64_t limit);
+    Duration try_take(uint64_t bytes);
 
     const broker::Services& services_;
     Background& background_;
     const Keys keys_;
-    RateMeter meter_;
+    Budget queue_;
+    TokenBucket bucket_;
 };
 
 }  // namespace ottla::tiering

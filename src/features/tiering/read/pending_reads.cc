@@ -16,8 +16,11 @@ namespace {
 constexpr size_t kMaxPendingReads = 16384;
 /// Fetches come back empty for this long, and then with an error.
 constexpr Duration kReadRetryTime = std::chrono::seconds(10);
-/// A result holds memory, but an error only has to reach a consumer that polls.
-constexpr Duration kResultLifetime = std::chrono::milliseconds(500);
+/// The default of max.poll.interval.ms, and less while other reads wait for memory.
+constexpr Duration kResultLifetime = std::chrono::minutes(5);
+constexpr Duration kContendedResultLifetime = std::chrono::seconds(30);
+constexpr Duration kStarvedAfter = std::chrono::seconds(2);
+constexpr Duration kReclaimInterval = std::chrono::milliseconds(500);
 constexpr Duration kErrorLifetime = std::chrono::seconds(5);
 
 Error error_for_client(Error error) {
@@ -71,6 +74,7 @@ Result<storage::CommittedSlice> PendingReads::read(replication::Partition& parti
                 fail(ErrorCode::kafka_storage_error,
                      fmt::format("{} reads are pending on one shard", kMaxPendingReads));
             context_.status.report(Operation::read, {}, full);
+            reclaimed_at_ = context_.runtime.now();
             return full;
         }
         const auto started = reads_[key] = std::make_shared<Read>(context_.runtime);
@@ -78,7 +82,12 @@ Result<storage::CommittedSlice> PendingReads::read(replication::Partition& parti
     }
     const std::shared_ptr<Read> read = reads_.at(key);
     read->is_awaited = !read->result;
-    if (!read->result) return fail(ErrorCode::would_block);
+    const Instant now = context_.runtime.now();
+    if (now - std::exchange(read->polled_at, now) > kStarvedAfter) read->polled_since = now;
+    if (!read->result) {
+        reclaim_if_starved(read->polled_since);
+        return fail(ErrorCode::would_block);
+    }
     storage::CommittedSlice slice;
     if (*read->result) slice.records = first_batches((*read->result)->batches, wanted);
     if (slice.records.first_too_large) return slice;
@@ -132,9 +141,30 @@ Task<> PendingReads::run(ReadKey key,
         }
     }
     if (read->is_awaited) wake(key.partition);
-    const Duration lifetime = *read->result ? kResultLifetime : kErrorLifetime;
-    (void)co_await context_.background.wait(read->taken, runtime.now() + lifetime);
+    const Instant ready_at = runtime.now();
+    while (read->result && !context_.background.is_stopped()) {
+        (void)co_await context_.background.wait(read->taken, runtime.now() + kReclaimInterval);
+        if (!read->result) co_return;
+        Duration lifetime =
+            reader_.full_since() == kNever ? kResultLifetime : kContendedResultLifetime;
+        if (!*read->result) lifetime = kErrorLifetime;
+        if (runtime.now() - ready_at >= lifetime || reclaimed_at_ - ready_at >= kReclaimInterval)
+            break;
+    }
     if (read->result) reads_.erase(key);
+}
+
+void PendingReads::reclaim_if_starved(Instant waiting_since) {
+    const Instant now = context_.runtime.now();
+    if (now - std::max(waiting_since, reader_.full_since()) >= kStarvedAfter) reclaimed_at_ = now;
+}
+
+Task<> PendingReads::reclaim_for(std::weak_ptr<const replication::RemoteSearch> search) {
+    const Instant since = context_.runtime.now();
+    while (!search.expired() && !context_.background.is_stopped()) {
+        reclaim_if_starved(since);
+        (void)co_await context_.background.sleep_for(kReclaimInterval);
+    }
 }
 
 void PendingReads::wake(const PartitionKey& key) const {
@@ -146,6 +176,7 @@ std::shared_ptr<const replication::RemoteSearch> PendingReads::search(
     const replication::Partition& partition, WallTime at) {
     auto search = std::make_shared<replication::RemoteSearch>();
     context_.background.spawn(run_search(remote_name(partition), at, search));
+    context_.background.spawn(reclaim_for(search));
     return search;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // PendingReads: remote reads that run while their fetches are parked, or have responded with other partitions. A read is
-// retried for some seconds, then wakes its partition's readers, and keeps its result briefly for the next fetch of that offset.
+// retried for some seconds, then wakes its partition's readers, and keeps its result for the next fetch of that offset. However
+// slow its client is, a result gives way early only to a client that keeps waiting for its memory.
 //
 // Invariant: a failure of the store is never reported as offset_out_of_range, on which a consumer would reset its position.
 #pragma once
@@ -43,6 +44,9 @@ private:
         explicit Read(Runtime& runtime) : taken(runtime) {}
         std::optional<Result<Found>> result;
         bool is_awaited = false;
+        /// Fetches have requested it without a pause from `polled_since` to `polled_at`.
+        Instant polled_since;
+        Instant polled_at;
         Event taken;
     };
 
@@ -51,12 +55,16 @@ private:
     Task<> run_search(remote::RemotePartition partition,
                       WallTime at,
                       std::shared_ptr<replication::RemoteSearch> search);
+    /// Makes the results that no fetch has taken give way, if a client has waited for their memory since then.
+    void reclaim_if_starved(Instant waiting_since);
+    Task<> reclaim_for(std::weak_ptr<const replication::RemoteSearch> search);
     void wake(const PartitionKey& key) const;
 
     const TieringContext& context_;
     RemoteReader& reader_;
     RemoteQuota quota_;
     std::map<ReadKey, std::shared_ptr<Read>> reads_;
+    Instant reclaimed_at_;
 };
 
 }  // namespace ottla::tiering

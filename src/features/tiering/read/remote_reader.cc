@@ -152,6 +152,7 @@ Task<Result<RemoteBatches>> RemoteReader::scan(RemoteSourcePtr source,
 
 Task<Result<RemoteBatches>> RemoteReader::read(PartitionKey key, storage::Wanted wanted) {
     CO_TRY_STATUS(co_await context_.metadata.ensure_loaded(key));
+    cache_.note_reader(key);
     const Offset upper = wanted.upper;
     while (true) {
         CO_TRY(replication::Partition* const partition, context_.partition(key));
@@ -184,8 +185,8 @@ void RemoteReader::read_ahead(const PartitionKey& key,
                               const Cursor& cursor) {
     const Result<replication::Partition*> partition = context_.partition(key);
     if (!partition) return;
-    size_t left =
-        std::min(4 * cursor.sequential_bytes, kReadAheadRanges * cache_.max_range_bytes());
+    size_t left = std::min({4 * cursor.sequential_bytes,
+                            kReadAheadRanges * cache_.max_range_bytes(), cache_.share_bytes()});
     const size_t range_bytes = left / 4;
     uint64_t position = cursor.position;
     for (size_t segments = 0; segments < kReadAheadSegments; ++segments) {

@@ -48,6 +48,7 @@ public:
 
     RemoteSourcePtr source_of(const replication::Partition& partition,
                               const RemoteSegment& segment);
+    [[nodiscard]] Instant full_since() const { return cache_.full_since(); }
     void drop_idle() { cache_.drop_idle(); }
 
 private:
