@@ -38,6 +38,14 @@ remoteStorage:
   # KAFKA_OTTLA_BACKUP_KEY.
   secretName: ""
 
+serviceAccount:
+  # false: the pods use an existing one, which `name` names.
+  create: true
+  # That of the release if empty.
+  name: ""
+  # Such as eks.amazonaws.com/role-arn, for a role instead of access keys.
+  annotations: {}
+
 rack:
   # broker.rack is the pod's label topology.kubernetes.io/zone, which Kubernetes 1.35 copies from its node.
   fromZone: true
@@ -82,6 +90,8 @@ recovery:
   votesWithoutLog: false
   # Whether a pod with an empty volume restores it from remoteStorage. Only for the loss of all volumes.
   restore: false
+  # Further options of `ottla restore`, such as "--at 2026-03-02T09:40:00Z --reattach".
+  restoreOptions: ""
   # Whether each controller runs `ottla quorum recover` before it starts. Only after the loss of the quorum.
   quorum: false
 

@@ -89,6 +89,15 @@ class Rendering(unittest.TestCase):
                     stdin=objects,
                 )
 
+    def test_the_service_account_can_be_named_annotated_or_left_to_the_user(self):
+        for creates in (True, False):
+            account = {"create": creates, "name": "own", "annotations": {"eks.amazonaws.com/role-arn": "arn:r"}}
+            values = {"serviceAccount": account, "rack": {"kubectlImage": "kubectl"}}
+            text = helm("template", "ottla", CHART, values=values).stdout.decode()
+            self.assertIn('serviceAccountName: "own"', text)
+            self.assertIn('{kind: ServiceAccount, name: "own"', text)
+            self.assertEqual("eks.amazonaws.com/role-arn: arn:r" in text, creates)
+
     def test_the_service_monitor_selects_the_service_that_has_its_port(self):
         def render(template):
             values = {"serviceMonitor": {"enabled": True}, "external": {"enabled": True}}

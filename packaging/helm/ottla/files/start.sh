@@ -95,8 +95,9 @@ node=(/mnt/shared/config/server.properties --override "node.id=$ordinal" --overr
     --override "listeners=$listeners" --override "advertised.listeners=$advertised"
     --override log.dirs=/var/lib/kafka/data/logs)
 if [[ -v RESTORE_BROKERS ]]; then
+    read -ra options <<<"${RESTORE_OPTIONS-}"
     # Like `ottla start`, it reads this file without the image's rules.
-    env -u OTTLA_CONTAINER ottla restore "${node[@]}" --brokers "$RESTORE_BROKERS" --ignore-formatted
+    env -u OTTLA_CONTAINER ottla restore "${node[@]}" --brokers "$RESTORE_BROKERS" --ignore-formatted "${options[@]}"
 fi
 if [[ -v RECOVER_QUORUM && $roles == *controller* ]]; then
     # The operator puts a broker's metadata into `copy` to compare it, or into `use` to choose it.

@@ -4,6 +4,10 @@
 {{- $name | replace "." "-" | trunc 45 | trimSuffix "-" -}}
 {{- end }}
 
+{{- define "ottla.serviceAccount" -}}
+{{- (.Values.serviceAccount).name | default (include "ottla.name" .) | quote -}}
+{{- end }}
+
 {{- define "ottla.selector" -}}
 app.kubernetes.io/name: ottla
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -12,7 +12,7 @@ metadata:
     {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   {{- include "ottla.podBasics" . | nindent 2 }}
-  serviceAccountName: {{ $name }}
+  serviceAccountName: {{ include "ottla.serviceAccount" . }}
   automountServiceAccountToken: {{ not (empty $readsNode) }}
   terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
   {{- with .Values.priorityClassName }}

@@ -41,5 +41,6 @@ data:
   RECOVER_QUORUM: "true"
   {{- end }}
   {{- if .Values.recovery.restore }}
+  RESTORE_OPTIONS: {{ .Values.recovery.restoreOptions | default "" | quote }}
   RESTORE_BROKERS: {{ until (int .Values.replicas) | join "," | quote }}
   {{- end }}

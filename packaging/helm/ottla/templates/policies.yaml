@@ -1,10 +1,15 @@
 {{- $name := include "ottla.name" . }}
+{{- if dig "create" true (.Values.serviceAccount | default dict) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
+  name: {{ include "ottla.serviceAccount" . }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
 {{- if and .Values.rack.fromZone .Values.rack.kubectlImage }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -22,7 +27,7 @@ metadata:
   labels: {{- include "ottla.labels" . | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ .Release.Namespace }}-{{ $name }}-zone}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}
+  - {kind: ServiceAccount, name: {{ include "ottla.serviceAccount" . }}, namespace: {{ .Release.Namespace | quote }}}
 {{- end }}
 {{- if .Values.podDisruptionBudget.enabled }}
 ---
