@@ -14,6 +14,11 @@ ottla_module(app PROTOCOL COLD
 ottla_module(app_libraries EXCEPTIONS COLD
     UNIT common/yaml.cc daemon/console_log.cc daemon/log_queue.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
+# The simulator restores clusters too, so this is linked like the broker's modules.
+ottla_module(restore PROTOCOL COLD
+    UNIT restore/group_positions.cc restore/log_writer.cc restore/restore_context.cc restore/restore_directories.cc
+        restore/restore_logs.cc restore/restore_node.cc restore/restore_plan.cc restore/schema_ids.cc
+    UNIT restore/later_segments.cc restore/point_reader.cc restore/read_backup.cc restore/store_index.cc)
 ottla_module(app_commands PROTOCOL COLD
     UNIT cli/acl_changes.cc cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc
         cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
@@ -43,9 +48,7 @@ ottla_module(app_commands PROTOCOL COLD
         inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/journal.cc inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc
         inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc
-    UNIT restore/group_positions.cc restore/log_writer.cc restore/orphans_command.cc restore/read_backup.cc
-        restore/restore_command.cc restore/restore_context.cc restore/restore_directories.cc restore/restore_logs.cc
-        restore/restore_plan.cc restore/restore_report.cc
+    UNIT restore/orphans_command.cc restore/restore_command.cc restore/restore_report.cc
     UNIT restore/recover_command.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)

@@ -110,4 +110,18 @@ Result<WallTime> parse_date_time(std::string_view text) {
     return WallTime{time.count()};
 }
 
+std::string format_date_time(WallTime time) {
+    constexpr int64_t kYear10000 = 253'402'300'800'000;
+    if (time.value() < 0 || time.value() >= kYear10000) return std::to_string(time.value());
+    const std::chrono::sys_time<std::chrono::milliseconds> at{
+        std::chrono::milliseconds(time.value())};
+    const auto day = std::chrono::floor<std::chrono::days>(at);
+    const std::chrono::year_month_day date{day};
+    const std::chrono::hh_mm_ss rest{at - day};
+    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
+                       static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
+                       rest.hours().count(), rest.minutes().count(), rest.seconds().count(),
+                       rest.subseconds().count());
+}
+
 }  // namespace ottla

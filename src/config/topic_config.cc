@@ -8,6 +8,7 @@
 
 #include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
+#include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 #include "base/settings/topic.h"
 #include "base/settings/transactions.h"
@@ -120,6 +121,9 @@ replication::PartitionConfig partition_config(const Settings& settings,
     config.log.preallocate = topic_flag(settings, overrides, topic_setting::kPreallocate);
     add_cleanup(config.log, settings, overrides);
     add_tiering(config.log, settings, overrides);
+    if ((config.log.tiering.is_enabled || config.log.compacts) &&
+        settings.flag(setting::kOttlaRemoteRetentionPaused))
+        config.log.retention_ms = config.log.retention_bytes = -1;
     config.rules.compacted = config.log.compacts;
     config.rules.max_message_bytes = static_cast<size_t>(number(topic_setting::kMaxMessageBytes));
     config.rules.max_record_bytes =

@@ -1,37 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
-// Between tiering, which moves segments to the remote store, and backup, which describes them there for a restore. Both
-// objects belong to the shard that owns the partition.
+// Between tiering, which moves segments to the remote store, and backup, which lists them in its
+// restore points. Both objects belong to the shard that owns the partition.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "ottla/result.h"
 #include "ottla/task.h"
-#include "remote/format/remote_segment.h"
+#include "remote/backup/kept_segments.h"
+#include "remote/format/metadata_events.h"
 #include "shard/placement.h"
 
 namespace ottla::broker {
 
-/// It holds no partition or log while it waits for the store.
-class RemoteLogDescriber {
+class StoreGuard {
 public:
-    /// Fails unless this cluster may write to the store. Called before each upload and deletion.
+    /// Fails unless the store is this cluster's. Called before each upload and deletion.
     virtual Task<Status> check_owner() = 0;
-    /// Called on a partition's leader, one call at a time: in each new leader epoch, after copies have finished or the log
-    /// start has moved, and before objects are deleted. It is repeated until it succeeds, and no object is deleted until then.
-    virtual Task<Status> describe(PartitionKey key) = 0;
+    /// The same, and now and then it tries each permission. On the first shard.
+    virtual Task<Status> probe() = 0;
+    [[nodiscard]] virtual remote::KeptSegments kept_segments(const PartitionKey& key) const = 0;
+    /// What is wrong with the backup, a sentence each.
+    [[nodiscard]] virtual std::vector<std::string> problems() const = 0;
 
 protected:
-    ~RemoteLogDescriber() = default;
+    ~StoreGuard() = default;
+};
+
+/// What `__remote_log_metadata` says about the cluster's store.
+struct StoreUse {
+    /// Else a partition of that topic could not be read to its end.
+    bool is_current = true;
+    bool is_claimed = false;
+    /// The latest upload of a topic that exists.
+    std::optional<remote::MetadataEvent> newest;
+};
+
+struct LiveSegments {
+    /// In order and without a gap. They may overlap.
+    std::vector<remote::RemoteSegment> segments;
+    /// The producers whose transaction is open at their end, and was aborted later.
+    std::vector<ProducerId> aborted;
 };
 
 class RemoteLogs {
 public:
-    virtual void set_describer(RemoteLogDescriber& describer) = 0;
-    /// Of an open partition: finished segments of its lineage that cover the offsets from the log start on without a gap, in
-    /// order. They may overlap. None if its topic is no longer tiered.
-    [[nodiscard]] virtual std::vector<remote::RemoteSegment> live_segments(
-        const PartitionKey& key) const = 0;
+    virtual void set_guard(StoreGuard& guard) = 0;
+    /// The finished segments of a leader's lineage with the offsets from `from` on. would_block if
+    /// they do not reach its local start.
+    virtual Task<Result<LiveSegments>> live_segments(PartitionKey key, Offset from) = 0;
+    virtual Task<StoreUse> store_use() = 0;
+    /// Makes `StoreUse::is_claimed` true for good.
+    virtual Task<Status> record_claim() = 0;
 
 protected:
     ~RemoteLogs() = default;

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "health/backup.h"
+
 namespace ottla::health {
 
 namespace {
@@ -223,15 +225,25 @@ void warn_of_missing_redundancy(const ClusterState& state, std::vector<Condition
 
 Assessment assess(const ClusterState& state) {
     Assessment result{.checks = metadata_checks(state), .conditions = {}};
+    std::vector<Check> backups;
     for (const auto* view : state.survey.views()) {
         for (const Condition& condition : view->ottla_conditions) {
-            result.conditions.emplace_back(condition).text =
+            const std::string text =
                 fmt::format("node {}: {}", view->ottla_node_id, condition.text);
+            if (condition.kind != kBackupCheck) {
+                result.conditions.emplace_back(condition).text = text;
+                continue;
+            }
+            const bool fails =
+                std::ranges::count(view->ottla_conditions, "remote storage", &Condition::kind) > 0;
+            backups.push_back(
+                {condition.kind, fails ? Verdict::weak : Verdict::good, text, {}, {}});
         }
     }
     warn_of_missing_redundancy(state, result.conditions);
     result.checks.push_back(check_addresses(state.survey, state.known_quorum()));
     result.checks.push_back(check_conditions(result.conditions));
+    result.checks.insert(result.checks.end(), backups.begin(), backups.end());
     return result;
 }
 

@@ -7,4 +7,5 @@ ottla_module(remote_store
     LINK EXPAT::EXPAT)
 ottla_module(remote_backup PROTOCOL COLD
     UNIT backup/backup_store.cc backup/heads.cc backup/layout.cc backup/log_copy.cc backup/orphans.cc
-        backup/partition_folder.cc backup/saved_metadata.cc)
+        backup/packs.cc backup/point_history.cc backup/point_merge.cc backup/repeated_commits.cc backup/restore_point.cc
+        backup/saved_metadata.cc)

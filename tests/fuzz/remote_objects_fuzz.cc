@@ -9,6 +9,7 @@
 #include "ottla/check.h"
 #include "remote/backup/heads.h"
 #include "remote/backup/orphans.h"
+#include "remote/backup/packs.h"
 #include "remote/format/metadata_events.h"
 #include "remote/format/segment_objects.h"
 #include "remote/store/credential_formats.h"
@@ -36,8 +37,19 @@ void fuzz_remote_objects(std::span<const std::byte> input) {
     framed.append(input);
     store_be(framed.extend(sizeof(uint32_t)), crc32c(0, input));
     const Buffer head = framed.take();
-    if (const auto partition = remote::decode_partition_head(head))
-        CHECK(remote::encode_head(*partition).size() == head.size(), "a head round-trips");
+    (void)remote::decode_partition_head("head", head);
+    if (const auto point = remote::decode_point(head))
+        CHECK(remote::decode_point(remote::encode_point(*point)).has_value(),
+              "a point round-trips");
+    (void)remote::decode_report(head);
+    GrowingBuffer pack;
+    pack.append(head.span());
+    store_be(pack.extend(sizeof(uint32_t)), static_cast<uint32_t>(head.size()));
+    (void)remote::decode_pack_index(pack.take());
+    (void)remote::decode_pack_index(bytes);
+    (void)remote::decode_aborted_producers(bytes);
+    (void)remote::segment_of_manifest({}, bytes.text());
+    (void)remote::backup_name(bytes.text());
     (void)remote::decode_cluster_head(head);
     std::vector<remote::RemoteSegment> segments;
     (void)remote::decode_segment_list(bytes, segments);

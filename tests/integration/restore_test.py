@@ -88,9 +88,14 @@ class Restore(unittest.TestCase):
         consume(node, "plain", "--group", "g")
         consume(node, "events", "--group", "g", "--max-messages", "2490")
         wait_for_backup(node, "__consumer_offsets", "__share_group_state")
-        commands = ["user list", "acl list", "quota list", "config describe topic events"]
-        before = [ask(node, *words.split()) for words in commands]
-        self.assertFalse(any(b"alice" in path.read_bytes() for path in self.store.glob(".ottla/metadata/*")))
+
+        def settings():
+            rows = ask(node, "config", "describe", "topic", "events", "--all")
+            values = [(row["setting"], row["value"]) for row in rows]
+            return [values, *(ask(node, kind, "list") for kind in ("user", "acl", "quota"))]
+
+        before = settings()
+        self.assertFalse(any(b"alice" in path.read_bytes() for path in self.store.glob(".ottla/packs/*")))
 
         lose_disks(node)
         self.assert_refused(node, "is not the key", "--override", "ottla.backup.key=wrong")
@@ -108,7 +113,7 @@ class Restore(unittest.TestCase):
         node.lines.clear()
         node.start()
         self.assert_filled(node)
-        self.assertEqual([ask(node, *words.split()) for words in commands], before)
+        self.assertEqual(settings(), before)
         self.assertEqual(consume(node, "events", "--group", "g"), LINES[2490:])
         produce(node, "plain", "abcdefg")
         self.assertEqual(consume(node, "plain", "--group", "g"), list("abcdefg"))
@@ -206,7 +211,7 @@ class Restore(unittest.TestCase):
         node = self.broker()
         self.fill(node)
         lose_disks(node)
-        flip_a_bit(max(self.store.rglob("*.part"), key=lambda path: path.stat().st_size))
+        flip_a_bit(max(self.store.glob(".ottla/packs/*"), key=lambda path: path.stat().st_size))
         self.assert_refused(node, "checksum mismatch", "--dry-run")
         self.assert_refused(node, "checksum mismatch")
         with self.assertRaisesRegex(AssertionError, "no meta.properties"):
@@ -222,7 +227,7 @@ class Restore(unittest.TestCase):
         self.assertLess(set(consume(node, "table")), set(LINES))
 
     def test_the_backup_follows_compaction_retention_and_deletion(self):
-        node = self.broker("log.cleaner.backoff.ms=100")
+        node = self.broker("log.cleaner.backoff.ms=100", "ottla.backup.retention.ms=0")
         create(
             node, "table", [*COMPACTED, "segment.ms=1", "min.compaction.lag.ms=3600000", "min.cleanable.dirty.ratio=0"]
         )
@@ -236,10 +241,7 @@ class Restore(unittest.TestCase):
         cli(node, "config", "alter", "topic", "expiring", "--set", "retention.ms=1")
         cli(node, "topic", "delete", "deleted")
         cli(node, "topic", "purge", "deleted")
-        wait_until(
-            lambda: run("find", self.store, "-name", "*.part", "-o", "-name", "*.log", check=False).stdout == b""
-        )
-        wait_until(lambda: len(list((self.store / ".ottla/partitions").iterdir())) == 2)
+        wait_until(lambda: run("find", self.store, "-size", "+20k", "-o", "-name", "*.log", check=False).stdout == b"")
         lose_disks(node)
         self.assertNotIn(("deleted", 0), report_of(restore(node)))
         node.start()

@@ -79,12 +79,17 @@ def report_of(done):
     return {(row["topic"], row["partition"]): row for row in json.loads(done.stdout or "[]")}
 
 
+def points(node):
+    return json.loads(restore(node, "--list").stdout)
+
+
 def wait_for_backup(target, *topics):
-    """Until a restore would bring back these topics to their ends."""
+    """Until a restore point has these topics to their ends."""
     partitions = [(row["topic"], row["partition"]) for row in ask(target, "topic", "describe", *topics)]
 
     def is_complete():
-        report = report_of(restore(getattr(target, "nodes", [target])[0], "--dry-run", check=False))
+        node = getattr(target, "nodes", [target])[0]
+        report = report_of(restore(node, "--dry-run", "--rehearse", "--at", "now", check=False))
         absent = {"end_offset": 0}
         return all(
             (topic.startswith("__") or (topic, index) in report)

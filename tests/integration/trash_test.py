@@ -356,7 +356,7 @@ class Tiered(Case):
         ((topic_id,),) = trash(node, "id")
         wait_until(lambda: b'"events"' not in restore(node, "--dry-run").stdout)
         self.assertEqual(orphans(node, "--older-than", "now", "--unknown-topics"), {})
-        self.assertTrue(objects(store, f"partitions/{topic_id}"))
+        self.assertTrue(objects(store, topic_id))
         node.restart("kill")
         self.assertEqual(trash(node, "has_remote"), [(True,)])
         self.refused(node, "topic undelete events --config remote.storage.enable=false", "delete.on.disable=true")

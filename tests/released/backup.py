@@ -12,7 +12,7 @@ from deployment import OTTLA, Deployment, expect
 
 COPIED_TOPICS = ["compacted", "_schemas", "__consumer_offsets", "__share_group_state"]
 RESTORED_KINDS = {"cluster", "topic", "config", "quota", "user", "login", "fetch", "acl", "offset-at"}
-RESTORED_KINDS |= {"schema", "max-schema-id", "subject-config", "subject-mode"}
+RESTORED_KINDS |= {"schema", "subject-config", "subject-mode"}
 
 
 def restore(node, *options):
@@ -39,6 +39,15 @@ def restored_cluster(path, directory, features):
         done = restore(node, "--force")  # Without it, the command connects to the recorded addresses.
         assert done.returncode == 0, f"node {node.number} was not restored: {done.stderr}"
     return cluster
+
+
+def as_restored_today(lines):
+    """0.3.0 gave the next schema ids out again, and applied the retention of the new files to its backup."""
+    if any(row[2] == "log.retention.ms" for row in archive.rows(lines, "config")):
+        return lines
+    [[highest]] = archive.rows(lines, "max-schema-id")
+    paused = {f"config 4 {broker} ottla.remote.retention.paused true" for broker in "-1"}
+    return set(lines) - {f"max-schema-id {highest}"} | {f"max-schema-id {int(highest) + 100_000}"} | paused
 
 
 def expect_restored(original, restored):

@@ -94,7 +94,7 @@ class Data(Release):
     def check_backup(self, name):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         with backup.restored_cluster(self.folder / f"{name}.tar.xz", directory, self.features()) as cluster:
-            expected = self.expect_contents(cluster, self.lines(f"restored-{name}"))
+            expected = self.expect_contents(cluster, backup.as_restored_today(self.lines(f"restored-{name}")))
             self.expect_contents(cluster, workload.append(cluster, expected, remote_store.TOPIC, b"afterwards"))
 
     def continue_work(self, cluster, expected):

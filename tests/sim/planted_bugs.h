@@ -40,6 +40,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"apply-min-isr-first", {"quorum"}, {kCommittedRecordLost}},
     // A streams group gives a member an active task that its previous owner has not revoked.
     {"assign-unreleased-task", {"quorum-streams"}, {"is active twice"}},
+    // No restore point is held when the cluster has lost something without a deletion.
+    {"backup-follows-loss", {"backup"}, {"is gone without a decision"}},
     // After one sweep over all logs no file is asked whether its bytes arrived.
     {"believe-sync-all", {"storage", "points"}, {kFileCorrupt}},
     // An offset commit counts whatever generation the member is in.
@@ -60,6 +62,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"count-unwritten-rest", {"storage", "points"}, {kFileCorrupt}},
     // After a recovery, a follower deletes records that a leader from a stale ISR lacks.
     {"delete-diverged-log", {"recovery"}, {"is gone without a decision"}},
+    // Retention deletes remote segments that a restore point still names.
+    {"delete-named-segments", {"backup"}, {"is gone without a decision"}},
     // A share partition delivers a delayed record before its time.
     {"deliver-before-due", {"quorum-queue"}, {"before its time"}},
     // A share consumer acquires offsets whose records compaction has removed.

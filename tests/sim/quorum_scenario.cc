@@ -54,6 +54,7 @@ void strike_store(ClusterWorld& cluster) {
     for (uint32_t* chance :
          {&bucket.faults.slow, &bucket.faults.refused, &bucket.faults.lost, &bucket.faults.garbled})
         *chance = random.below(3) == 0 ? static_cast<uint32_t>(random.below(300'000)) : 0;
+    bucket.bytes_per_second = random.below(3) == 0 ? random.between(20'000, 2'000'000) : 0;
     if (random.below(6) != 0) return;
     const Duration end = cluster.world.now() + draw_span(random, 1'000, 30'000);
     const bool is_for_all = random.below(2) == 0;
@@ -140,6 +141,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
     set_network(cluster, 0);
     cluster.bucket.faults = {.garbled = 20'000};
     cluster.bucket.unreachable_until.clear();
+    cluster.bucket.bytes_per_second = 0;
     if (!cluster.run_to_end(std::chrono::seconds(300))) {
         cluster.history.fail("liveness: clients still wait long after all faults ended");
     }

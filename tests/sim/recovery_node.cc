@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -28,6 +29,7 @@ struct NodeProgram final : Program {
         has_ended = true;
     }
 
+    std::deque<SimObjectStore> stores;
     std::unique_ptr<Broker> broker;
     bool is_serving = false;
     bool is_stopping = false;
@@ -70,17 +72,30 @@ void RecoveryNode::set(std::string_view name, const std::string& value) {
     CHECK(accepted, "the scenario's settings are valid");
 }
 
+void RecoveryNode::serve_with_store(SimBucket& bucket, uint32_t shards) {
+    bucket_ = &bucket;
+    shards_ = shards;
+    set("process.roles", "broker,controller");
+    set("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
+    set("ottla.remote.storage", "s3://simulated");
+}
+
 void RecoveryNode::start() {
     is_supervised_ = true;
     if (is_running()) return;
-    process_.start([this](Process& self) {
-        BrokerParts parts{config_.settings, self.broker_ports(), *this, config_.faults};
-        parts.host_name = machine_.name();
-        auto program = std::make_unique<NodeProgram>();
-        program->broker = make_broker(std::move(parts)).value();
-        self.runtime(0).spawn(program->run(*this));
-        return program;
-    });
+    process_.start(
+        [this](Process& self) {
+            BrokerParts parts{config_.settings, self.broker_ports(), *this, config_.faults};
+            parts.host_name = machine_.name();
+            auto program = std::make_unique<NodeProgram>();
+            for (uint32_t shard = 0; bucket_ != nullptr && shard < shards_; ++shard)
+                parts.object_stores.push_back(&program->stores.emplace_back(
+                    *bucket_, parts.shards[shard].runtime, machine_.name()));
+            program->broker = make_broker(std::move(parts)).value();
+            self.runtime(0).spawn(program->run(*this));
+            return program;
+        },
+        shards_);
 }
 
 void RecoveryNode::supervise() {
@@ -106,11 +121,11 @@ void RecoveryNode::stop() {
 
 bool RecoveryNode::is_serving() const { return is_running() && node_program(process_)->is_serving; }
 
-DiskCopy RecoveryNode::copy_disk() const {
+DiskCopy RecoveryNode::copy_disk(bool with_journals) const {
     constexpr std::string_view kRoot = "/data/";
     DiskCopy copy;
     for (const std::string& path : machine_.disk().files()) {
-        if (path.starts_with(kRoot) && !path.contains(".ottla-journal"))
+        if (path.starts_with(kRoot) && (with_journals || !path.contains(".ottla-journal")))
             copy[path.substr(kRoot.size())] = machine_.disk().contents(path).value_or("");
     }
     return copy;
@@ -136,6 +151,31 @@ std::optional<Status> RecoveryNode::recover(node::RecoveryOptions options, uint6
                         run_recovery(process_.ports(0), config_, std::move(options)), max_events);
     cut_power();
     return done;
+}
+
+void RecoveryNode::replace_disk(const DiskCopy& copy) {
+    put_disk({});
+    for (const auto& [name, content] : copy) {
+        machine_.disk().prepare_directory(storage::parent_path("/data/" + name));
+        machine_.disk().put("/data/" + name, content);
+    }
+}
+
+Status RecoveryNode::restore(app::restore::RestoreOptions options, bool accepts_loss) {
+    put_disk({});
+    process_.start();
+    Status outcome;
+    {
+        SimObjectStore objects(*bucket_, process_.runtime(0), machine_.name());
+        remote::BackupStore store(process_.runtime(0), objects, 8);
+        app::restore::RestoreContext context(store, *this, accepts_loss);
+        const auto plan = run(
+            machine_.world(), process_.runtime(0),
+            app::restore::restore_node(process_.ports(0), context, config_, std::move(options)));
+        if (!plan) outcome = std::unexpected(plan.error());
+    }
+    cut_power();
+    return outcome;
 }
 
 void RecoveryNode::write(LogLevel /*level*/, std::string_view line) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node of the scenario `recovery`, with what an operator can do to it. It has no Witness, because
+// A node of the scenarios `recovery` and `backup`, with what an operator can do to it. It has no Witness, because
 // a recovery breaks Raft's invariants on purpose.
 #pragma once
 
@@ -8,9 +8,11 @@
 #include <optional>
 #include <string>
 
+#include "app/restore/restore_node.h"
 #include "node/directories/quorum_recovery.h"
 #include "ottla/log.h"
 #include "tests/sim/machine.h"
+#include "tests/sim/sim_object_store.h"
 
 namespace ottla::sim {
 
@@ -25,6 +27,8 @@ public:
     RecoveryNode& operator=(const RecoveryNode&) = delete;
 
     void set(std::string_view name, const std::string& value);
+    /// Makes a controller a broker too, with this remote store.
+    void serve_with_store(SimBucket& bucket, uint32_t shards);
     /// From now on, `supervise` restarts it whenever it has ended.
     void start();
     void supervise();
@@ -35,11 +39,16 @@ public:
     [[nodiscard]] bool is_running() const { return process_.is_running(); }
     [[nodiscard]] bool is_serving() const;
 
-    [[nodiscard]] DiskCopy copy_disk() const;
+    [[nodiscard]] DiskCopy copy_disk(bool with_journals = false) const;
     /// Switches the node off, and leaves only the metadata of `copy` in `directory`.
     void put_disk(const DiskCopy& copy, const std::string& directory = "/data");
     /// `ottla quorum recover --execute`. Nothing if the power is cut after `max_events`.
     std::optional<Status> recover(node::RecoveryOptions options, uint64_t max_events = UINT64_MAX);
+
+    /// Switches the node off, and leaves all of `copy` in its log directory.
+    void replace_disk(const DiskCopy& copy);
+    /// `ottla restore`, on an empty disk.
+    Status restore(app::restore::RestoreOptions options, bool accepts_loss);
 
     void write(LogLevel level, std::string_view line) override;
 
@@ -47,6 +56,8 @@ private:
     Machine& machine_;
     Process& process_;
     broker::NodeFacts config_;
+    SimBucket* bucket_ = nullptr;
+    uint32_t shards_ = 1;
     bool is_supervised_ = false;
 };
 

@@ -6,6 +6,24 @@
 
 namespace ottla::sim {
 
+Task<Result<Instant>> SimObjectStore::transfer(uint64_t bytes, Instant deadline) {
+    bucket_.transferred_bytes += bytes;
+    while (bytes > 0 && bucket_.bytes_per_second > 0) {
+        const uint64_t piece = std::min(bytes, 1 + (bucket_.bytes_per_second / 10));
+        const Duration now = bucket_.world.now();
+        bucket_.link_free_at =
+            std::max(bucket_.link_free_at, now) +
+            std::chrono::microseconds(piece * 1'000'000 / bucket_.bytes_per_second);
+        const Duration wait = bucket_.link_free_at - now;
+        CO_TRY_STATUS(co_await waits_.sleep_for(wait));
+        if (runtime_.now() > deadline)
+            co_return fail(ErrorCode::request_timed_out, "the transfer has stalled");
+        deadline = deadline + wait;
+        bytes -= piece;
+    }
+    co_return deadline;
+}
+
 Task<Status> SimObjectStore::request(Instant deadline, World::Action effect) {
     Random& random = bucket_.random;
     const bool is_unreachable = bucket_.world.now() < bucket_.unreachable_until[host_];
@@ -38,6 +56,7 @@ Task<Status> SimObjectStore::put(std::string key, ObjectBody& body, Instant dead
             bytes += piece.text();
         }
     }
+    CO_TRY(deadline, co_await transfer(bytes.size(), deadline));
     const SimBucket::Object object{Buffer::copy_of(bytes), runtime_.wall_time()};
     World::Action store = [&bucket = bucket_, key, object] { bucket.objects[key] = object; };
     co_return co_await request(deadline, std::move(store));
@@ -58,13 +77,14 @@ Task<Result<Buffer>> SimObjectStore::get(std::string key, ObjectRange range, Ins
         bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
         if (random.below(4) == 0) bytes.resize(at);
     }
+    CO_TRY_STATUS(co_await transfer(bytes.size(), deadline));
     co_return Buffer::copy_of(bytes);
 }
 
 Task<Result<ObjectPage>> SimObjectStore::list(std::string folder,
                                               std::string page,
                                               Instant deadline) {
-    constexpr size_t kPageKeys = 20;
+    constexpr size_t kPageKeys = 100;
     CO_TRY_STATUS(co_await request(deadline, nullptr));
     ObjectPage listed;
     for (auto at = bucket_.objects.lower_bound(std::max(folder, page));

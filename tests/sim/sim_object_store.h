@@ -37,9 +37,13 @@ struct SimBucket {
     std::map<std::string, Object> objects;
     Faults faults;
     Duration latency = std::chrono::milliseconds(20);
+    /// Of one link that all transfers share; 0: no limit.
+    uint64_t bytes_per_second = 0;
+    Duration link_free_at{};
     /// By host: until when all its requests are lost.
     std::map<std::string, Duration> unreachable_until;
     uint64_t gets = 0;
+    uint64_t transferred_bytes = 0;
 };
 
 class SimObjectStore final : public ObjectStore {
@@ -54,6 +58,8 @@ public:
     void close() override { waits_.stop(); }
 
 private:
+    /// Returns the deadline as the progress has moved it.
+    Task<Result<Instant>> transfer(uint64_t bytes, Instant deadline);
     /// `effect` may outlive this process.
     Task<Status> request(Instant deadline, World::Action effect);
 

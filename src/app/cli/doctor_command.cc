@@ -16,6 +16,7 @@
 #include "base/numbers.h"
 #include "client/administration.h"
 #include "client/configs.h"
+#include "health/backup.h"
 #include "health/cluster.h"
 
 namespace ottla::app {
@@ -172,7 +173,8 @@ private:
         for (const health::Check& check : assessment.checks) {
             const bool is_unreported =
                 !check.title.empty() && !is_explained(check, cluster.known_quorum());
-            if (is_unreported || check.verdict == health::Verdict::unknown)
+            if (is_unreported || check.what == health::kBackupCheck ||
+                check.verdict == health::Verdict::unknown)
                 findings_.push_back(finding_of(check));
         }
         for (const health::Condition& condition : assessment.conditions)

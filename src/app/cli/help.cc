@@ -223,15 +223,21 @@ Run it on every node of the new cluster before that node's first start (docs/RES
 
   FILE                 the node's configuration, as for `ottla start`
   --dry-run            verify the backup and show what would come back; safe at any time
+  --list               show the restore points; safe at any time
+  --at TIME            use the last point up to this time; default: the newest whole one
+  --reattach           also bring back the segments that the point does not name
+  --rehearse           make a cluster that reads the store and never writes to it
+  --release TIME       let the held points up to this time expire
   --brokers 1,2,3      the brokers of the new cluster; default: those of the old one
   --standalone         make this controller the first voter of a dynamic quorum
-  --accept-loss        go on without what is missing or corrupt in the store
+  --accept-loss        go on without what is missing or corrupt, and abandon later segments
   --force              take the store from a cluster that seems to run, or from another restore
   --ignore-formatted   succeed without a change if the node has data
 
 Examples:
   $ ottla restore server.properties --dry-run
   $ ottla restore server.properties
+  $ ottla restore server.properties --at 2026-03-02T09:40:00Z --reattach
 )"},
     {"inspect", R"(
   KIND        default: by the name of each file

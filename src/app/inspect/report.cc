@@ -7,6 +7,7 @@
 #include <chrono>
 #include <iterator>
 
+#include "base/iso_time.h"
 #include "base/json_writer.h"
 #include "ottla/check.h"
 
@@ -74,21 +75,11 @@ void Report::json_row(std::span<const Cell> cells) {
 }
 
 Cell time_cell(int64_t milliseconds) {
-    constexpr int64_t kYear10000 = 253'402'300'800'000;
     std::string json = std::to_string(milliseconds);
     if (milliseconds == kNoTimestamp.value()) return Shown{"-", std::move(json)};
-    if (milliseconds < 0 || milliseconds >= kYear10000) return milliseconds;
-    const std::chrono::sys_time<std::chrono::milliseconds> at{
-        std::chrono::milliseconds(milliseconds)};
-    const auto day = std::chrono::floor<std::chrono::days>(at);
-    const std::chrono::year_month_day date{day};
-    const std::chrono::hh_mm_ss time{at - day};
-    return Shown{
-        fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                    static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                    time.hours().count(), time.minutes().count(), time.seconds().count(),
-                    time.subseconds().count()),
-        std::move(json)};
+    std::string text = format_date_time(WallTime{milliseconds});
+    if (text == json) return milliseconds;
+    return Shown{std::move(text), std::move(json)};
 }
 
 Cell number_or(int64_t value, int64_t none) {

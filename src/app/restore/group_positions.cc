@@ -51,8 +51,29 @@ Result<RecordValue> cut_share_state(const RestorePlan& plan,
     std::erase_if(cut.state_batches,
                   [end](const auto& range) { return range.first_offset >= end; });
     for (auto& range : cut.state_batches) range.last_offset = std::min(range.last_offset, end - 1);
+    // The group may come back with a lower epoch.
+    if constexpr (requires { cut.state_epoch; }) cut.state_epoch = 0;
     if (cut.state_batches != state.value.state_batches) cut.delivery_complete_count = -1;
     return protocol::encode_record_value(state.version, cut);
+}
+
+Result<RecordValue> cut_initialized(const RestorePlan& plan,
+                                    const Buffer& key_bytes,
+                                    const Buffer& value_bytes) {
+    TRY(const auto key,
+        protocol::decode_record_key<protocol::ShareGroupStatePartitionMetadataKey>(key_bytes));
+    TRY(auto known, protocol::decode_record_value<protocol::ShareGroupStatePartitionMetadataValue>(
+                        value_bytes));
+    const auto states = plan.share_states.find(key.group_id);
+    for (auto& topic : known.value.initialized_topics) {
+        std::erase_if(topic.partitions, [&](int32_t index) {
+            return states == plan.share_states.end() ||
+                   !states->second.contains({topic.topic_id, PartitionIndex{index}});
+        });
+    }
+    std::erase_if(known.value.initialized_topics,
+                  [](const auto& topic) { return topic.partitions.empty(); });
+    return protocol::encode_record_value(known.version, known.value);
 }
 
 bool survives_without_members(int16_t type) {
@@ -77,6 +98,8 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
                                                                                          value);
         return value;
     }
+    if (type == protocol::ShareGroupStatePartitionMetadataKey::kRecordType)
+        return cut_initialized(plan, key, value);
     if (type == protocol::OffsetCommitKey::kRecordType)
         return cut_commit<protocol::OffsetCommitKey, protocol::OffsetCommitValue>(plan, key, value);
     if (type == protocol::LegacyOffsetCommitKey::kRecordType)
@@ -86,6 +109,23 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
 }
 
 }  // namespace
+
+Status note_share_states(RestorePlan& plan, const Buffer& batches) {
+    Codecs codecs;
+    for (BatchCursor cursor(batches.span()); cursor.next() == BatchStep::batch;) {
+        TRY(const auto plain, codecs.records_of(cursor.batch(), kMaxPlainBatchBytes));
+        RecordIterator records(cursor.batch(), plain);
+        for (Record record; records.next(record);) {
+            const Buffer bytes = record.key ? Buffer::copy_of(*record.key) : Buffer();
+            if (protocol::record_type(bytes) != protocol::ShareSnapshotKey::kRecordType) continue;
+            TRY(const auto key, protocol::decode_record_key<protocol::ShareSnapshotKey>(bytes));
+            const remote::PartitionId id{key.topic_id, PartitionIndex{key.partition}};
+            plan.share_states[key.group_id].erase(id);
+            if (record.value) plan.share_states[key.group_id].insert(id);
+        }
+    }
+    return {};
+}
 
 Result<Buffer> rewrite_positions(const RestorePlan& plan,
                                  std::string_view topic,

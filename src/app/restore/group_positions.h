@@ -10,6 +10,10 @@
 
 namespace ottla::app::restore {
 
+/// Adds the keys in these batches of `__share_group_state` to the plan. That topic is copied at another moment
+/// than the groups, which have to initialize the other partitions again.
+Status note_share_states(RestorePlan& plan, const Buffer& batches);
+
 /// The batch that replaces `batch` of `topic`, within the same offsets. It may be empty.
 Result<Buffer> rewrite_positions(const RestorePlan& plan,
                                  std::string_view topic,

@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,10 +19,14 @@
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/object_stores.h"
 #include "app/inspect/report.h"
+#include "base/settings/object_store.h"
 #include "client/consumer.h"
 #include "client/offsets.h"
+#include "metadata/effective_settings.h"
 #include "remote/backup/backup_store.h"
 #include "remote/backup/orphans.h"
+#include "remote/backup/saved_metadata.h"
+#include "remote/format/segment_objects.h"
 
 namespace ottla::app {
 
@@ -56,6 +62,7 @@ public:
         CO_TRY(std::vector<ObjectInfo> suspects, co_await list_suspects(store));
         CO_TRY_STATUS(co_await read_events(session, consumer));
         CO_TRY_STATUS(co_await read_topics(session, store));
+        CO_TRY_STATUS(co_await read_points(store, suspects));
         co_return co_await remove(session, store, std::move(suspects));
     }
 
@@ -99,17 +106,71 @@ private:
     Task<Status> read_topics(Session session, remote::BackupStore& store) {
         CO_TRY(const auto metadata, co_await ask_metadata(session, std::vector<std::string>()));
         for (const auto& topic : metadata.topics) finder_.add_topic(topic.topic_id);
+        CO_TRY(points_, co_await store.list_points());
+        CO_TRY(const remote::RestorePointPtr point, co_await store.read_newest_point(points_));
         CO_TRY(const auto heads, co_await store.list(remote::kClusterBackupFolder));
         const ObjectInfo* const newest = remote::newest_head(heads);
-        if (newest == nullptr)
+        if (!point && newest == nullptr)
             co_return fail(ErrorCode::not_found, "the store has no backup of the metadata yet");
-        CO_TRY(const remote::ClusterHead head, co_await store.read_cluster_head(*newest));
+        if (point) purged_ = point->purged;
+        const ObjectInfo object =
+            point ? ObjectInfo{point->metadata.key, point->metadata.size, {}} : *newest;
+        CO_TRY(const remote::ClusterHead head, co_await store.read_cluster_head(object));
         // The nodes that are still to be restored need the store as it is.
         if (std::ranges::count(head.topics, owner_) == 0)
             co_return fail(ErrorCode::policy_violation,
                            "the restore of this cluster is not complete yet");
         for (const Uuid& topic : head.topics) finder_.add_topic(topic);
+        const metadata::MetadataImage empty;
+        metadata::MetadataDelta saved(empty);
+        CO_TRY_STATUS(remote::replay_saved_metadata(head.records, saved));
+        is_paused_ = metadata::with_dynamic(
+                         settings, saved.after().config(metadata::ResourceType::broker, ""))
+                         .flag(setting::kOttlaRemoteRetentionPaused);
         co_return Status();
+    }
+
+    /// A point may name segments that the cluster does not know, after an accident or the restore of an older one.
+    Task<Status> read_points(remote::BackupStore& store, const std::vector<ObjectInfo>& suspects) {
+        if (suspects.empty()) co_return Status();
+        std::set<remote::PartitionId> partitions;
+        for (const ObjectInfo& object : suspects) {
+            if (const auto name = remote::parse_segment_key(object.key))
+                partitions.emplace(name->partition.topic_id, name->partition.index);
+        }
+        std::set<remote::Extent> lists;
+        for (const auto& [name, size] : points_.points) {
+            const auto point = co_await store.read_point(name, size);
+            if (!point && remote::is_damage(point.error())) continue;
+            if (!point) co_return std::unexpected(point.error());
+            for (const auto& [id, backup] : point->partitions) {
+                if (purged_.contains(id.first)) continue;
+                for (const remote::Extent& extent : backup->extents) named_keys_.insert(extent.key);
+                if (partitions.contains(id) &&
+                    backup->kind == remote::PartitionBackup::Kind::segments)
+                    lists.insert(backup->extents.begin(), backup->extents.end());
+            }
+        }
+        for (const remote::Extent& extent : lists) {
+            const Result<Buffer> bytes = co_await store.read_extent(extent);
+            if (!bytes && !remote::is_damage(bytes.error()))
+                co_return std::unexpected(bytes.error());
+            std::vector<remote::RemoteSegment> segments;
+            CO_TRY_STATUS(remote::decode_segment_list(bytes.value_or(Buffer()), segments));
+            for (const remote::RemoteSegment& segment : segments)
+                named_segments_.insert(segment.id);
+        }
+        co_return Status();
+    }
+
+    /// Empty if the backup does not need the object.
+    [[nodiscard]] std::string_view why_needed(const std::string& key) const {
+        const auto segment = remote::parse_segment_key(key);
+        if (segment && purged_.contains(segment->partition.topic_id)) return {};
+        if (named_keys_.contains(key) || (segment && named_segments_.contains(segment->id)))
+            return "kept: a restore point names it";
+        if (!points_.held.empty()) return "kept: a restore point is held";
+        return is_paused_ ? "kept: ottla.remote.retention.paused" : "";
     }
 
     Task<Result<std::vector<ObjectInfo>>> list_suspects(remote::BackupStore& store) const {
@@ -136,7 +197,9 @@ private:
             const Verdict verdict = finder_.judge(object.key);
             if (verdict == Verdict::keep) continue;
             std::string action = is_dry_run ? "would delete" : "deleted";
-            if (verdict == Verdict::unknown_topic && !includes_unknown_topics) {
+            if (const std::string_view why = why_needed(object.key); !why.empty()) {
+                action = why;
+            } else if (verdict == Verdict::unknown_topic && !includes_unknown_topics) {
                 action = "kept: see --unknown-topics";
             } else if (object.modified.value() > max_modified_) {
                 action = "kept: see --older-than";
@@ -156,6 +219,11 @@ private:
     }
 
     remote::OrphanFinder finder_;
+    remote::PointList points_;
+    std::map<Uuid, WallTime> purged_;
+    std::set<std::string> named_keys_;
+    std::set<Uuid> named_segments_;
+    bool is_paused_ = false;
     Uuid owner_;
     int64_t max_modified_ = 0;
 };

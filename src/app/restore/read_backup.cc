@@ -4,14 +4,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <ranges>
 #include <utility>
 #include <vector>
 
+#include "app/restore/group_positions.h"
+#include "app/restore/later_segments.h"
+#include "base/iso_time.h"
+#include "base/settings/object_store.h"
+#include "base/settings/topic.h"
+#include "config/internal_topic_names.h"
+#include "metadata/effective_settings.h"
 #include "ottla/fan_out.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
-#include "remote/format/segment_objects.h"
 #include "security/sealed_box.h"
 #include "storage/segment/producer_state.h"
 
@@ -19,128 +25,184 @@ namespace ottla::app::restore {
 
 namespace {
 
-constexpr size_t kParallelReads = 32;
+/// An older point than this is the operator's choice.
+constexpr int64_t kMaxFallbackMs = 3'600'000;
 
-Task<Result<remote::ClusterHead>> read_newest_metadata(RestoreContext& context, std::string& key) {
-    CO_TRY(std::vector<ObjectInfo> objects,
-           co_await context.store().list(remote::kClusterBackupFolder));
-    while (const ObjectInfo* const newest = remote::newest_head(objects)) {
-        key = newest->key;
-        auto head = co_await context.store().read_cluster_head(*newest);
-        if (head) co_return head;
-        CO_TRY_STATUS(context.tolerate("the newest metadata", head.error()));
-        objects.erase(objects.begin() + (newest - objects.data()));
-    }
-    co_return fail(
-        ErrorCode::not_found,
-        "it has no backup under .ottla/metadata; check the bucket and the prefix, or the folder");
+void note_lost_offsets(RestoredPartition& partition, Offset from, Offset end) {
+    if (from < end)
+        partition.add_damage(
+            fmt::format("offsets {} to {} are given up", from.value(), end.value() - 1));
 }
 
-Task<Status> read_metadata(RestoreContext& context, std::string password, RestorePlan& plan) {
-    CO_TRY(const remote::ClusterHead head,
-           co_await read_newest_metadata(context, plan.metadata_key));
-    metadata::MetadataDelta delta(plan.image);
-    CO_TRY_STATUS(remote::replay_saved_metadata(head.records, delta));
-    if (const auto secrets = security::unseal(password, head.secrets.text())) {
-        CO_TRY_STATUS(remote::replay_saved_metadata(Buffer::copy_of(*secrets), delta));
-    } else {
-        plan.lost_secrets = head.secret_count;
-        const Error why{ErrorCode::corrupt,
-                        password.empty() ? "ottla.backup.key is not set"
-                                         : "ottla.backup.key is not the key that encrypted them"};
-        if (!head.secrets.empty())
-            CO_TRY_STATUS(context.tolerate("the SCRAM credentials and delegation tokens", why));
+/// A log has no holes, so what lies before a lost segment is lost too.
+void keep_last_contiguous_range(RestoredPartition& partition) {
+    if (partition.is_copy()) return;
+    std::vector<remote::RemoteSegment>& segments = partition.segments;
+    remote::PartitionBackup& head = partition.head;
+    if (segments.empty()) {
+        head.log_start = head.end;
+        return;
     }
-    plan.cluster_id = head.cluster_id;
-    plan.time = head.written;
-    plan.image = delta.after();
-    const metadata::TopicPtr events = plan.image.topic(remote::kMetadataTopic);
-    if (!events || events->partitions.size() == 0)
-        co_return fail(ErrorCode::corrupt, "the backup lacks __remote_log_metadata");
-    co_return Status();
+    auto first = segments.end() - 1;
+    while (first != segments.begin() && std::prev(first)->end >= first->start) --first;
+    segments.erase(segments.begin(), first);
+    head.end = segments.back().end;
+    head.log_start = std::min(std::max(head.log_start, segments.front().start), head.end);
 }
 
-/// Reads the head of one partition, and for a tiered one its segments.
-class HeadReader {
+/// Whether the plan has some of each partition that has records in a newer point.
+bool has_all_partitions(const RestorePlan& plan, const remote::PartitionBackups& newer) {
+    return std::ranges::all_of(newer, [&plan](const auto& one) {
+        const auto& [id, backup] = one;
+        const RestoredPartition* const partition =
+            plan.find(plan.image.topic(id.first), id.second.value());
+        return backup->extents.empty() ||
+               (partition != nullptr && partition->head.end > backup->log_start);
+    });
+}
+
+/// The nodes' new files may have other defaults than those that were lost.
+Status keep_retention(RestorePlan& plan) {
+    using metadata::ResourceType;
+    const metadata::ConfigValues dynamic = plan.image.config(ResourceType::broker, "");
+    if (plan.retention.empty())
+        plan.retention.emplace(setting::kOttlaRemoteRetentionPaused.name, "true");
+    std::erase_if(plan.retention, [&](const auto& one) {
+        return dynamic.contains(one.first) &&
+               one.first != setting::kOttlaRemoteRetentionPaused.name;
+    });
+    TRY_STATUS(plan.configure(ResourceType::broker, "", plan.retention));
+    if (plan.image.config(ResourceType::broker, "").contains("log.cleanup.policy")) return {};
+    for (const RestoredPartition& partition : plan.partitions) {
+        const std::string& topic = partition.name.topic;
+        if (partition.is_copy() &&
+            !plan.image.config(ResourceType::topic, topic).contains("cleanup.policy"))
+            TRY_STATUS(plan.configure(ResourceType::topic, topic, {{"cleanup.policy", "compact"}}));
+    }
+    return {};
+}
+
+/// A point has even the empty partitions, so one that it lacks may have had records.
+void note_unsaved_partitions(RestorePlan& plan) {
+    if (!plan.point_key.starts_with(remote::kPointsFolder)) return;
+    const Settings settings =
+        metadata::with_dynamic({}, plan.image.config(metadata::ResourceType::broker, ""));
+    for (RestoredPartition& partition : plan.partitions) {
+        const std::string& topic = partition.name.topic;
+        if (partition.stored || topic == broker::kTransactionTopic ||
+            topic == remote::kMetadataTopic)
+            continue;
+        const auto& overrides = plan.image.config(metadata::ResourceType::topic, topic);
+        if (partition.segments.empty() &&
+            (topic == broker::kShareStateTopic ||
+             topic_text(settings, overrides, topic_setting::kCleanupPolicy).contains("compact")))
+            partition.add_damage("its leader had not backed it up");
+    }
+}
+
+class BackupReader {
 public:
-    HeadReader(RestoreContext& context, RestoredPartition& partition)
-        : context_(context), store_(context.store()), partition_(partition) {}
+    BackupReader(RestoreContext& context, PointChoice choice)
+        : context_(context), store_(context.store()), choice_(choice), points_(store_, choice.at) {}
 
-    Task<Status> read(ObjectInfo object) {
-        partition_.head_key = object.key;
-        partition_.head_size = object.size;
-        auto head = co_await store_.read_partition_head(std::move(object));
-        if (!head) co_return note_damage(head.error());
-        partition_.head = *std::move(head);
-        const Buffer tail = std::exchange(partition_.head.tail, Buffer());
-        if (partition_.is_copy()) co_return Status();
-        const std::string folder =
-            remote::backup_folder(partition_.name.topic_id, partition_.name.index);
-        for (const remote::BackupPart& part : partition_.head.parts) {
-            const auto bytes = co_await store_.read_part(folder, part);
-            CO_TRY_STATUS(bytes ? remote::decode_segment_list(*bytes, partition_.segments)
-                                : note_damage(bytes.error()));
-        }
-        CO_TRY_STATUS(remote::decode_segment_list(tail, partition_.segments));
-        CO_TRY_STATUS(co_await drop_missing_segments());
-        while (!partition_.segments.empty()) {
-            const Status loaded = co_await read_producer_snapshot();
-            if (loaded) break;
-            CO_TRY_STATUS(note_damage(loaded.error()));
-            partition_.segments.pop_back();
-        }
-        const remote::PartitionHead listed = partition_.head;
-        keep_last_contiguous_range();
-        note_lost_offsets(listed.log_start, partition_.head.log_start);
-        note_lost_offsets(partition_.head.end, listed.end);
-        co_return Status();
+    Task<Result<RestorePlan>> read(std::string password) {
+        CO_TRY_STATUS(co_await points_.open());
+        if (!choice_.at) CO_TRY_STATUS(co_await check_histories());
+        CO_TRY(RestorePlan plan, co_await choose());
+        context_.begin_phase("reading the backup", plan.partitions.size());
+        auto complete_one = [&](size_t i) { return complete(plan.partitions[i]); };
+        CO_TRY_STATUS(co_await fan_out(store_.runtime(), plan.partitions.size(), kParallelReads,
+                                       complete_one));
+        CO_TRY_STATUS(check_abandoned(plan));
+        CO_TRY_STATUS(unseal_secrets(plan, password));
+        CO_TRY_STATUS(keep_retention(plan));
+        note_unsaved_partitions(plan);
+        CO_TRY_STATUS(co_await read_share_states(plan));
+        CO_TRY_STATUS(co_await note_store(plan));
+        co_return plan;
     }
 
 private:
-    Status note_damage(const Error& error) {
-        if (!partition_.damage.empty() && remote::is_damage(error)) return {};
-        partition_.damage = error.detail;
-        return context_.tolerate(
-            fmt::format("{}-{}", partition_.name.topic, partition_.name.index.value()), error);
+    Task<Status> check_histories() {
+        for (const remote::BackupName& held : points_.index().points.held) {
+            if (held.generation != points_.points().back().name.generation) continue;
+            CO_TRY(const std::string why, co_await points_.why_held(held));
+            co_return fail(ErrorCode::policy_violation,
+                           fmt::format("it has conflicting histories: the restore point of {0} is "
+                                       "held, because {1}. Choose the earlier history with "
+                                       "`--at {0} --reattach`, or give it up with `--release {0}`; "
+                                       "`--list` shows all points",
+                                       format_date_time(held.time), why));
+        }
+        co_return Status();
     }
 
-    void note_lost_offsets(Offset from, Offset end) {
-        if (from < end)
-            partition_.damage +=
-                fmt::format("{}offsets {} to {} are given up",
-                            partition_.damage.empty() ? "" : "; ", from.value(), end.value() - 1);
+    Task<Status> attach(RestorePlan& plan) {
+        for (RestoredPartition& partition : plan.partitions) keep_last_contiguous_range(partition);
+        const Attach usual = choice_.at ? Attach::none : Attach::continuing;
+        const Attach which = choice_.reattaches ? Attach::all : usual;
+        if (which == Attach::none && choice_.is_rehearsal) co_return Status();
+        co_return co_await attach_later_segments(store_, points_.index(), plan, which);
     }
 
-    Task<Status> drop_missing_segments() {
-        if (partition_.segments.empty()) co_return Status();
-        std::string folder = remote::keys_of(partition_.name, {}).log;
-        folder.erase(folder.rfind('/') + 1);
-        CO_TRY(std::vector<ObjectInfo> objects, co_await store_.list(folder));
-        std::ranges::sort(objects, {}, &ObjectInfo::key);
-        std::string missing;
-        const auto is_missing = [&](const std::string& key) {
-            // Keys from a segment's custom metadata lie outside the listing.
-            if (!key.starts_with(folder) ||
-                std::ranges::binary_search(objects, key, {}, &ObjectInfo::key))
-                return false;
-            missing = key;
-            return true;
-        };
-        const size_t count =
-            std::erase_if(partition_.segments, [&](const remote::RemoteSegment& segment) {
-                const remote::SegmentKeys keys = remote::keys_of(partition_.name, segment);
-                return is_missing(keys.log) || is_missing(keys.indexes) ||
-                       is_missing(keys.manifest);
-            });
-        if (count == 0) co_return Status();
-        co_return note_damage(
-            {ErrorCode::not_found,
-             fmt::format("{} segment(s) lack an object, such as {}", count, missing)});
+    /// The newest whole point, unless that gives up far more than the damage of the newest.
+    Task<Result<RestorePlan>> choose() {
+        std::optional<remote::BackupName> newest;
+        std::optional<RestorePlan> damaged;
+        std::string damage;
+        for (const ListedPoint& listed : std::views::reverse(points_.points())) {
+            if (choice_.at && listed.name.time > *choice_.at) continue;
+            if (!newest) newest = listed.name;
+            const bool is_near = listed.name.generation == newest->generation &&
+                                 newest->time.value() - listed.name.time.value() <= kMaxFallbackMs;
+            if (!is_near && damaged) break;
+            CO_TRY(ReadPoint point, co_await points_.read(listed));
+            if (wanted_.empty()) wanted_ = point.partitions;
+            if (damage.empty()) damage = point.damage;
+            if (!damaged && !damage.empty()) damaged = point.plan;
+            if (!point.damage.empty()) continue;
+            CO_TRY_STATUS(co_await attach(*point.plan));
+            if (damage.empty()) co_return *std::move(point.plan);
+            if (!is_near || (!point.plan->abandoned.empty() && !choice_.at) ||
+                !has_all_partitions(*point.plan, wanted_))
+                break;
+            context_.warn(fmt::format(
+                "the restore point of {} is not whole ({}), so that of {} is used",
+                format_date_time(newest->time), damage, format_date_time(listed.name.time)));
+            co_return *std::move(point.plan);
+        }
+        if (!newest)
+            co_return fail(ErrorCode::not_found,
+                           "its oldest restore point is of " +
+                               format_date_time(points_.points().front().name.time));
+        if (!damaged) co_return fail(ErrorCode::corrupt, "no restore point can be read: " + damage);
+        CO_TRY_STATUS(context_.tolerate(
+            fmt::format("the restore point of {} is not whole (--list shows the others)",
+                        format_date_time(newest->time)),
+            {ErrorCode::corrupt, damage}));
+        CO_TRY_STATUS(co_await attach(*damaged));
+        co_return *std::move(damaged);
     }
 
-    Task<Status> read_producer_snapshot() {
-        const remote::SegmentKeys keys =
-            remote::keys_of(partition_.name, partition_.segments.back());
+    Task<Status> complete(RestoredPartition& partition) {
+        while (!partition.segments.empty()) {
+            const Status loaded = co_await read_producers(partition);
+            if (loaded) break;
+            CO_TRY_STATUS(context_.tolerate(partition.label(), loaded.error()));
+            partition.add_damage(loaded.error().detail);
+            partition.segments.pop_back();
+            keep_last_contiguous_range(partition);
+        }
+        if (const auto wanted = wanted_.find(partition.id()); wanted != wanted_.end()) {
+            note_lost_offsets(partition, wanted->second->log_start, partition.head.log_start);
+            note_lost_offsets(partition, partition.head.end, wanted->second->end);
+        }
+        context_.advance(1);
+        co_return Status();
+    }
+
+    Task<Status> read_producers(RestoredPartition& partition) {
+        const remote::SegmentKeys keys = points_.keys_of(partition.name, partition.segments.back());
         CO_TRY(const Buffer json,
                co_await store_.read(keys.manifest, {0, remote::kMaxManifestBytes}));
         const auto manifest = remote::parse_manifest(json.text());
@@ -149,81 +211,110 @@ private:
         const remote::IndexPart part = manifest->producer_snapshot;
         if (part.size == 0) co_return Status();
         CO_TRY(Buffer snapshot, co_await store_.read(keys.indexes, {part.position, part.size}));
-        const Status loaded = storage::ProducerState().load_snapshot(snapshot.span());
+        storage::ProducerState producers;
+        const Status loaded = producers.load_snapshot(snapshot.span());
         if (!loaded)
             co_return fail(ErrorCode::corrupt, keys.indexes + ": " + loaded.error().detail);
-        partition_.producer_snapshot = std::move(snapshot);
+        partition.producer_snapshot = std::move(snapshot);
+        const Offset listed_end = partition.stored ? partition.stored->end : Offset{0};
+        if (listed_end == partition.head.end) co_return Status();
+        const uint64_t parts_end = uint64_t{part.position} + part.size +
+                                   manifest->leader_epochs.size + manifest->transactions.size;
+        CO_TRY(const Buffer rest, co_await store_.read(keys.indexes, {parts_end, part.size}));
+        if (auto aborted = remote::decode_aborted_producers(rest)) {
+            partition.head.aborted = *std::move(aborted);
+            co_return Status();
+        }
+        // Kafka and older versions do not store the outcomes. No aborted record may become visible.
+        for (const auto& producer : producers.facts()) {
+            if (producer.transaction_start &&
+                (listed_end > partition.head.end || *producer.transaction_start >= listed_end))
+                partition.head.aborted.push_back(producer.id);
+        }
         co_return Status();
     }
 
-    /// A log has no holes, so what lies before a lost segment is lost too.
-    void keep_last_contiguous_range() {
-        std::vector<remote::RemoteSegment>& segments = partition_.segments;
-        remote::PartitionHead& head = partition_.head;
-        if (segments.empty()) {
-            head.log_start = head.end;
-            return;
+    Status check_abandoned(RestorePlan& plan) {
+        for (const auto& [name, what] : plan.abandoned) {
+            const std::string text = fmt::format("{}-{}: {}", name.topic, name.index.value(), what);
+            if (!context_.accepts_loss() && !choice_.is_rehearsal)
+                return fail(
+                    ErrorCode::policy_violation,
+                    fmt::format(
+                        "it would abandon segments of {} partition(s), first of {}. Add "
+                        "{}--accept-loss to give them up",
+                        plan.abandoned.size(), text,
+                        choice_.reattaches ? "" : "--reattach to keep those that fit, or "));
+            context_.warn(text + ", and are not restored");
         }
-        auto first = segments.end() - 1;
-        while (first != segments.begin() && std::prev(first)->end >= first->start) --first;
-        segments.erase(segments.begin(), first);
-        partition_.has_lost_end = head.end != segments.back().end;
-        head.end = segments.back().end;
-        head.log_start = std::min(std::max(head.log_start, segments.front().start), head.end);
+        for (RestoredPartition& partition : plan.partitions) {
+            if (plan.abandoned.contains(partition.name))
+                partition.add_damage(plan.abandoned.at(partition.name));
+        }
+        return {};
+    }
+
+    Status unseal_secrets(RestorePlan& plan, const std::string& password) {
+        if (plan.sealed_secrets.empty()) return {};
+        const auto secrets = security::unseal(password, plan.sealed_secrets.text());
+        if (!secrets)
+            return context_.tolerate(
+                "the SCRAM credentials and delegation tokens",
+                {ErrorCode::corrupt, password.empty()
+                                         ? "ottla.backup.key is not set"
+                                         : "ottla.backup.key is not the key that encrypted them"});
+        metadata::MetadataDelta delta(plan.image);
+        TRY_STATUS(remote::replay_saved_metadata(Buffer::copy_of(*secrets), delta));
+        plan.image = delta.after();
+        plan.lost_secrets = 0;
+        return {};
+    }
+
+    Task<Status> read_share_states(RestorePlan& plan) {
+        for (const RestoredPartition& partition : plan.partitions) {
+            if (partition.name.topic != broker::kShareStateTopic) continue;
+            for (const remote::Extent& extent : partition.head.extents) {
+                const Result<Buffer> batches = co_await store_.read_extent(extent);
+                CO_TRY_STATUS(batches ? note_share_states(plan, *batches)
+                                      : context_.tolerate(partition.label(), batches.error()));
+            }
+        }
+        co_return Status();
+    }
+
+    /// The cluster that the store is taken from may be a later one than that of the point.
+    Task<Status> note_store(RestorePlan& plan) {
+        plan.last_image = plan.image;
+        if (choice_.is_rehearsal)
+            co_return plan.configure(metadata::ResourceType::topic,
+                                     std::string(remote::kBackupResource),
+                                     {{std::string(remote::kRehearsalKey), "true"}});
+        plan.last_point = points_.points().back().name;
+        for (const ListedPoint& listed : std::views::reverse(points_.points())) {
+            if (listed.key == plan.point_key) break;
+            CO_TRY(const ReadPoint later, co_await points_.read(listed));
+            if (!later.plan) continue;
+            plan.last_image = later.plan->image;
+            break;
+        }
+        co_return Status();
     }
 
     RestoreContext& context_;
     remote::BackupStore& store_;
-    RestoredPartition& partition_;
+    const PointChoice choice_;
+    PointReader points_;
+    /// Of the point that would be used if it were whole.
+    remote::PartitionBackups wanted_;
 };
-
-/// During a dry run the cluster may replace a head, and delete the objects that it listed.
-Task<Status> read_partition(RestoreContext& context,
-                            RestoredPartition& partition,
-                            std::vector<ObjectInfo> heads) {
-    constexpr int kMaxAttempts = 5;
-    const RestoredPartition blank = partition;
-    for (int attempt = 1; remote::newest_head(heads) != nullptr; ++attempt) {
-        HeadReader reader(context, partition);
-        const Status read = co_await reader.read(*remote::newest_head(heads));
-        if (read) break;
-        CO_TRY(heads, co_await context.store().list(
-                          remote::backup_folder(blank.name.topic_id, blank.name.index)));
-        const ObjectInfo* const newest = remote::newest_head(heads);
-        if (newest == nullptr || newest->key == partition.head_key || attempt == kMaxAttempts)
-            co_return read;
-        partition = blank;
-    }
-    context.advance(1);
-    co_return Status();
-}
 
 }  // namespace
 
-Task<Result<RestorePlan>> read_backup(RestoreContext& context, std::string password) {
-    RestorePlan plan;
-    CO_TRY_STATUS(co_await read_metadata(context, std::move(password), plan));
-    for (const auto& [name, topic] : plan.image.topics) {
-        for (const auto& [index, ignored] : topic->partitions)
-            plan.partitions.emplace_back().name = {name, topic->id, index};
-    }
-    CO_TRY(std::vector<ObjectInfo> objects,
-           co_await context.store().list(remote::kPartitionsFolder));
-    std::map<std::string, std::vector<ObjectInfo>> folders;
-    for (const ObjectInfo& object : objects) {
-        if (object.key.ends_with(".head"))
-            folders[object.key.substr(0, object.key.rfind('/') + 1)].push_back(object);
-    }
-    context.begin_phase("reading the backup", plan.partitions.size());
-    auto read = [&](size_t i) {
-        RestoredPartition& partition = plan.partitions[i];
-        return read_partition(
-            context, partition,
-            folders[remote::backup_folder(partition.name.topic_id, partition.name.index)]);
-    };
-    CO_TRY_STATUS(
-        co_await fan_out(context.store().runtime(), plan.partitions.size(), kParallelReads, read));
-    co_return plan;
+Task<Result<RestorePlan>> read_backup(RestoreContext& context,
+                                      PointChoice choice,
+                                      std::string password) {
+    BackupReader reader(context, choice);
+    co_return co_await reader.read(std::move(password));
 }
 
 }  // namespace ottla::app::restore

@@ -6,8 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "app/common/output.h"
-
 namespace ottla::app::restore {
 
 Status RestoreContext::tolerate(std::string_view subject, const Error& error) {
@@ -37,7 +35,9 @@ void RestoreContext::advance(size_t partitions, uint64_t bytes) {
     next_line_ = store_.runtime().now() + std::chrono::seconds(2);
     log_.write(LogLevel::info,
                fmt::format("{}: {} of {} partitions{}", phase_, done_, total_,
-                           bytes_ == 0 ? "" : ", " + byte_size(static_cast<int64_t>(bytes_))));
+                           bytes_ == 0 ? ""
+                                       : fmt::format(", {:.1f} MiB",
+                                                     static_cast<double>(bytes_) / (1U << 20U))));
 }
 
 }  // namespace ottla::app::restore

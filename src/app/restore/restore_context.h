@@ -17,6 +17,8 @@ public:
         : store_(store), log_(log), accepts_loss_(accepts_loss) {}
 
     [[nodiscard]] remote::BackupStore& store() const { return store_; }
+    [[nodiscard]] bool accepts_loss() const { return accepts_loss_; }
+    void warn(std::string_view text) { log_.write(LogLevel::warning, text); }
     /// Succeeds, with a warning, if the error is damage and the operator accepts that.
     Status tolerate(std::string_view subject, const Error& error);
 

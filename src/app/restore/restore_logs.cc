@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/restore/restore_logs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -11,6 +9,7 @@
 
 #include "app/restore/group_positions.h"
 #include "config/internal_topic_names.h"
+#include "metadata/extensions.h"
 #include "ottla/sync.h"
 #include "records/control.h"
 #include "remote/format/metadata_events.h"
@@ -52,7 +51,7 @@ LogRestorer::LogRestorer(RestoreContext& context, const RestorePlan& plan)
 Task<Result<Offset>> LogRestorer::write(RestoredPartition& partition,
                                         FileSystem& files,
                                         std::string folder) {
-    const remote::PartitionHead& head = partition.head;
+    const remote::PartitionBackup& head = partition.head;
     const std::string id =
         storage::partition_metadata_text(plan_.new_topic_id(partition.name.topic_id));
     CO_TRY_STATUS(co_await files.make_directory(folder));
@@ -76,6 +75,12 @@ Task<Result<Offset>> LogRestorer::write(RestoredPartition& partition,
             co_await files.put(storage::join_path(folder, name), partition.producer_snapshot));
         CO_TRY_STATUS(co_await end_transactions(partition, log));
     }
+    if (metadata::is_registry_topic(plan_.image, partition.name.topic)) {
+        BatchBuilder builder(codecs_, {.base_offset = head.end, .leader_epoch = partition.epoch});
+        schema_ids_.append_gaps(builder, plan_.time);
+        CO_TRY(Buffer batch, builder.finish());
+        CO_TRY_STATUS(co_await log.append(std::move(batch)));
+    }
     CO_TRY(const Offset end, co_await log.finish(head.end));
     context_.advance(1);
     co_return end;
@@ -92,9 +97,8 @@ Task<Status> LogRestorer::end_transactions(const RestoredPartition& partition, L
     CO_TRY_STATUS(producers.load_snapshot(partition.producer_snapshot.span()));
     for (const storage::ProducerFacts& producer : producers.facts()) {
         if (!producer.transaction_start) continue;
-        const bool is_committed =
-            !partition.has_lost_end && std::ranges::count(partition.head.aborted, producer.id) == 0;
-        const MarkerOptions marker{producer.id, producer.epoch, partition.head.written,
+        const bool is_committed = std::ranges::count(partition.head.aborted, producer.id) == 0;
+        const MarkerOptions marker{producer.id, producer.epoch, plan_.time,
                                    log.end().value_or(partition.head.end), partition.epoch};
         const EndTransaction outcome{is_committed, std::max(producer.coordinator_epoch, 0)};
         CO_TRY_STATUS(co_await log.append(build_end_transaction_batch(marker, outcome)));
@@ -126,12 +130,11 @@ Task<Status> LogRestorer::write_events(const RestoredPartition& partition, LogWr
 
 Task<Status> LogRestorer::download(RestoredPartition& partition, LogWriter* log) {
     remote::BackupStore& store = context_.store();
-    const std::string folder = remote::backup_folder(partition.name.topic_id, partition.name.index);
-    const std::vector<remote::BackupPart>& parts = partition.head.parts;
+    const std::vector<remote::Extent>& parts = partition.head.extents;
     for (size_t first = 0; first < parts.size(); first += kParallelParts) {
         std::vector<Task<Result<Buffer>>> reads;
         for (size_t i = first; i < std::min(first + kParallelParts, parts.size()); ++i)
-            reads.push_back(store.read_part(folder, parts[i]));
+            reads.push_back(store.read_extent(parts[i]));
         const auto results = co_await when_all(store.runtime(), std::move(reads));
         for (const Result<Buffer>& batches : results) {
             if (batches) context_.advance(0, batches->size());
@@ -139,16 +142,10 @@ Task<Status> LogRestorer::download(RestoredPartition& partition, LogWriter* log)
                 CO_TRY_STATUS(co_await append_copied(partition, *batches, *log));
             if (batches) continue;
             partition.damage = batches.error().detail;
-            CO_TRY_STATUS(context_.tolerate(
-                fmt::format("{}-{}", partition.name.topic, partition.name.index.value()),
-                batches.error()));
+            CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
         }
     }
-    if (log == nullptr) co_return Status();
-    const ObjectInfo object{partition.head_key, partition.head_size, kNoTimestamp};
-    CO_TRY(const remote::PartitionHead head, co_await store.read_partition_head(object));
-    context_.advance(0, head.tail.size());
-    co_return co_await append_copied(partition, head.tail, *log);
+    co_return Status();
 }
 
 Task<Status> LogRestorer::append_copied(const RestoredPartition& partition,
@@ -162,6 +159,7 @@ Task<Status> LogRestorer::append_copied(const RestoredPartition& partition,
         const BatchView& batch = cursor.batch();
         if (batch.offset_end() <= start) continue;
         Buffer kept = batches.slice(cursor.position(), batch.size());
+        if (topic == metadata::kSchemasTopic) CO_TRY_STATUS(schema_ids_.note(batch, codecs_));
         if (has_positions && batch.record_count() > 0) {
             CO_TRY(kept, rewrite_positions(plan_, topic, batch, codecs_));
         }

@@ -9,6 +9,7 @@
 #include "app/restore/log_writer.h"
 #include "app/restore/restore_context.h"
 #include "app/restore/restore_plan.h"
+#include "app/restore/schema_ids.h"
 #include "records/codec.h"
 
 namespace ottla::app::restore {
@@ -33,6 +34,7 @@ private:
     const RestorePlan& plan_;
     /// By their partition of `__remote_log_metadata`.
     std::map<PartitionIndex, std::vector<const RestoredPartition*>> tiered_;
+    SchemaIds schema_ids_;
     Codecs codecs_;
 };
 

@@ -78,6 +78,17 @@ protocol::RegisterBrokerRecord placeholder_for(const RestorePlan& plan, int32_t 
 
 }  // namespace
 
+Status RestorePlan::configure(metadata::ResourceType type,
+                              const std::string& name,
+                              const metadata::ConfigValues& values) {
+    metadata::MetadataDelta delta(image);
+    for (const auto& [key, value] : values)
+        TRY_STATUS(
+            delta.replay(protocol::ConfigRecord{static_cast<int8_t>(type), name, key, value}));
+    image = delta.after();
+    return {};
+}
+
 Uuid RestorePlan::old_id() const { return image.topic(remote::kMetadataTopic)->id; }
 
 const RestoredPartition* RestorePlan::find(const metadata::TopicPtr& topic, int32_t index) const {
@@ -104,18 +115,21 @@ std::set<int32_t> brokers_of(const metadata::MetadataImage& image) {
 
 void finish_plan(RestorePlan& plan) {
     place_replicas(plan);
-    std::string inputs =
-        fmt::format("{} {} {} {} {}\n", plan.cluster_id, to_string(plan.old_id()),
-                    plan.metadata_key, plan.lost_secrets, fmt::join(plan.brokers, ","));
+    std::string inputs = fmt::format(
+        "{} {} {} {} {} {}\n", plan.cluster_id, to_string(plan.old_id()), plan.point_key,
+        remote::point_key(plan.last_point), plan.lost_secrets, fmt::join(plan.brokers, ","));
     for (RestoredPartition& partition : plan.partitions) {
         const int64_t saved =
             plan.image.partition(partition.name.topic, partition.name.index)->leader_epoch.value();
-        const int64_t described =
-            remote::version_of(partition.head_key).value_or(remote::BackupVersion()).leader_epoch;
+        int64_t described = partition.head.leader_epoch.value();
+        if (!partition.segments.empty())
+            described =
+                std::max<int64_t>(described, partition.segments.back().epochs.back().epoch.value());
         partition.epoch =
             LeaderEpoch{static_cast<int32_t>(std::max(saved, described) + kLeaderEpochJump)};
         plan.time = std::max(plan.time, partition.head.written);
-        inputs += fmt::format("{} {} {}\n", partition.head_key, partition.head.log_start.value(),
+        inputs += fmt::format("{} {} {} {}\n", partition.head.written.value(),
+                              partition.head.aborted.size(), partition.head.log_start.value(),
                               partition.head.end.value());
     }
     for (const controller::FirstUser& user : plan.first_users) inputs += user.name + '\n';
@@ -125,7 +139,8 @@ void finish_plan(RestorePlan& plan) {
 std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan) {
     metadata::MetadataImage image = plan.image;
     image.brokers = {};
-    image.next_producer_id += kProducerIdJump;
+    image.next_producer_id =
+        std::max(image.next_producer_id, plan.last_image.next_producer_id) + kProducerIdJump;
     std::vector<protocol::MetadataRecord> records = metadata::records_of(image);
     for (protocol::MetadataRecord& record : records) {
         if (auto* const topic = std::get_if<protocol::TopicRecord>(&record))

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,25 +20,43 @@ struct RestoredPartition {
     std::vector<int32_t> replicas;
     /// Of what the restore appends. It is above every epoch that the old cluster can have used.
     LeaderEpoch epoch;
-    /// Empty if the store has nothing of this partition, which then starts empty.
-    std::string head_key;
-    /// Its tail is dropped, and read again when the log is written.
-    remote::PartitionHead head;
-    uint64_t head_size = 0;
+    /// Null if the point has nothing of this partition.
+    remote::PartitionBackupPtr stored;
+    /// The same, with the start, end and aborted transactions that it comes back with.
+    remote::PartitionBackup head;
     std::vector<remote::RemoteSegment> segments;
     Buffer producer_snapshot;
-    /// If segments at the end were lost, `head.aborted` does not describe the open transactions.
-    bool has_lost_end = false;
     std::string damage;
 
-    [[nodiscard]] bool is_copy() const { return head.kind == remote::PartitionHead::Kind::batches; }
+    [[nodiscard]] bool is_copy() const {
+        return head.kind == remote::PartitionBackup::Kind::batches;
+    }
+    [[nodiscard]] remote::PartitionId id() const { return {name.topic_id, name.index}; }
+    [[nodiscard]] std::string label() const {
+        return name.topic + '-' + std::to_string(name.index.value());
+    }
+    void add_damage(const std::string& text) { damage += (damage.empty() ? "" : "; ") + text; }
 };
 
 struct RestorePlan {
     std::string cluster_id;
-    std::string metadata_key;
+    remote::BackupName point;
+    std::string point_key;
     metadata::MetadataImage image;  ///< of the old cluster
-    WallTime time;                  ///< of the newest head
+    WallTime time;                  ///< of the newest part
+    /// The newest point in the store and its metadata, and the start of the last upload beyond the point.
+    remote::BackupName last_point;
+    metadata::MetadataImage last_image;
+    WallTime last_upload{0};
+    /// With those that were deleted.
+    std::set<Uuid> known_topics;
+    /// Whole segments that do not come back.
+    std::map<remote::RemotePartition, std::string> abandoned;
+    /// The cluster-wide settings that the restore adds.
+    metadata::ConfigValues retention;
+    /// By share group: the partitions whose state comes back.
+    std::map<std::string, std::set<remote::PartitionId>> share_states;
+    Buffer sealed_secrets;
     uint32_t lost_secrets = 0;
     /// Created if the backup brings no SCRAM credentials.
     std::vector<controller::FirstUser> first_users;
@@ -46,6 +65,9 @@ struct RestorePlan {
     /// The new topic id of `__remote_log_metadata`, which owns the store. It is a hash of the plan.
     Uuid id;
 
+    Status configure(metadata::ResourceType type,
+                     const std::string& name,
+                     const metadata::ConfigValues& values);
     [[nodiscard]] Uuid old_id() const;
     [[nodiscard]] const RestoredPartition* find(const metadata::TopicPtr& topic,
                                                 int32_t index) const;

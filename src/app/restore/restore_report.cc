@@ -16,7 +16,7 @@ Rows report_of(const RestorePlan& plan) {
                 {}};
     for (const RestoredPartition& partition : plan.partitions) {
         const std::string& topic = partition.name.topic;
-        if (partition.head_key.empty() &&
+        if (partition.head.end == Offset{0} && partition.damage.empty() &&
             (broker::is_internal_topic(topic) || topic == remote::kMetadataTopic))
             continue;
         std::string source = "none";

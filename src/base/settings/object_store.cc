@@ -15,11 +15,17 @@ constexpr Setting kObjectStoreRows[] = {
      "Whether compacted topics are copied to the remote store for a restore. Committed offsets are "
      "copied in any case."},
     {kOttlaBackupIntervalMs, int32, kUnset, "1..", kDynamic,
-     "How often committed offsets and compacted topics are copied to the remote store. The default "
-     "is remote.log.manager.task.interval.ms."},
+     "How often a restore point gets the new committed offsets, compacted records and remote "
+     "segments. The default is remote.log.manager.task.interval.ms."},
     {kOttlaBackupKey, password, kUnset, "", kStatic,
      "Encrypts SCRAM credentials and delegation tokens in the remote store. Without it they are "
      "not backed up. Use the same key on all nodes."},
+    {kOttlaBackupRetentionMs, int64, "86400000", "0..", kDynamic,
+     "How long a restore point stays after a newer one was written, with every object that it "
+     "names. The newest whole point never expires."},
+    {kOttlaRemoteRetentionPaused, boolean, "false", "", kDynamic,
+     "Suspends retention.ms and retention.bytes of tiered and compacted topics, and the expiry of "
+     "restore points. A restore sets it if the backup does not have the topics' retention."},
     {kOttlaRemoteStorage, string, kUnset, "", kStatic,
      "Turns tiered storage on, in `s3://BUCKET/PREFIX` or in a folder that all brokers share. Set "
      "it on every node, including controllers."},

@@ -10,6 +10,8 @@ namespace ottla::setting {
 inline constexpr FlagKey kOttlaBackupCompactedEnable{"ottla.backup.compacted.enable"};
 inline constexpr NumberKey kOttlaBackupIntervalMs{"ottla.backup.interval.ms"};
 inline constexpr TextKey kOttlaBackupKey{"ottla.backup.key"};
+inline constexpr NumberKey kOttlaBackupRetentionMs{"ottla.backup.retention.ms"};
+inline constexpr FlagKey kOttlaRemoteRetentionPaused{"ottla.remote.retention.paused"};
 inline constexpr TextKey kOttlaRemoteStorage{"ottla.remote.storage"};
 inline constexpr TextKey kRemoteLogMetadataManagerClassName{
     "remote.log.metadata.manager.class.name"};

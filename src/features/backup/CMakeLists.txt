@@ -1,1 +1,2 @@
-ottla_module(backup PROTOCOL COLD UNIT backup.cc metadata_backup.cc ownership.cc partition_backup.cc)
+ottla_module(backup PROTOCOL COLD
+    UNIT backup.cc backup_status.cc collector.cc led_partitions.cc ownership.cc partition_copier.cc point_writer.cc)

@@ -1,257 +1,331 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/backup/backup.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <map>
+#include <cstdlib>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/background.h"
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
-#include "base/time_slice.h"
-#include "config/internal_topic_names.h"
 #include "config/node_facts.h"
-#include "features/backup/metadata_backup.h"
+#include "features/backup/led_partitions.h"
 #include "features/backup/ownership.h"
-#include "features/backup/partition_backup.h"
-#include "ottla/fan_out.h"
-#include "ottla/log.h"
-#include "ottla/metrics.h"
-#include "remote/format/metadata_events.h"
+#include "features/backup/point_writer.h"
+#include "metadata/extensions.h"
+#include "metadata/trash.h"
+#include "ottla/workers.h"
+#include "remote/backup/saved_metadata.h"
 #include "shard/metadata_view.h"
-#include "shard/partition_table.h"
 
 namespace ottla::backup {
 
 namespace {
 
-constexpr size_t kParallelCopies = 3;
-constexpr Duration kBackupWarningInterval = std::chrono::minutes(1);
+using std::chrono::milliseconds;
+using std::chrono::seconds;
 
-/// Each has its own loop, so that the copy of a large topic does not delay committed offsets.
-enum class CopyClass : uint8_t { none, offsets, topics };
+constexpr size_t kMinPackBytes = 256U << 10U;
+constexpr size_t kMaxPackBytes = 4U << 20U;
 
-CopyClass copy_class_of(const replication::Partition& partition) {
-    const std::string& topic = partition.log_name().topic;
-    if (topic == broker::kGroupTopic || topic == broker::kShareStateTopic)
-        return CopyClass::offsets;
-    if (topic == broker::kTransactionTopic || topic == remote::kMetadataTopic)
-        return CopyClass::none;
-    return partition.config().log.compacts ? CopyClass::topics : CopyClass::none;
-}
+/// All follow from ottla.backup.interval.ms.
+struct Intervals {
+    explicit Intervals(const Settings& settings)
+        : round(std::clamp<int64_t>(settings.number(settings.is_set(setting::kOttlaBackupIntervalMs)
+                                                        ? setting::kOttlaBackupIntervalMs
+                                                        : setting::kRemoteLogManagerTaskIntervalMs),
+                                    20,
+                                    INT32_MAX)) {}
 
-/// While this stays the same, a verified copy needs no request to the store.
-struct LogMark {
-    uint32_t generation = 0;
-    LeaderEpoch epoch;
-    Offset start;
-    Offset stable_end;
-    uint64_t bytes = 0;
-    bool operator==(const LogMark&) const = default;
+    milliseconds round;
+    milliseconds tick = std::min<milliseconds>(round, seconds(1));
+    /// Of a broker that waits for a report or a point.
+    milliseconds poll = std::clamp<milliseconds>(round / 6, tick, seconds(30));
+    /// An idle cluster writes a point this often, to show that it can.
+    milliseconds idle = std::clamp<milliseconds>(10 * round, seconds(5), seconds(300));
+    /// How long each broker waits for those before it to write a point.
+    milliseconds takeover = std::clamp<milliseconds>(2 * round, seconds(5), seconds(60));
+    milliseconds probe = std::clamp<milliseconds>(round, seconds(5), seconds(30));
+    milliseconds collection = std::clamp<milliseconds>(4 * round, seconds(1), seconds(120));
 };
-using LogMarks = std::map<broker::PartitionKey, LogMark>;
 
-class Backup final : public broker::Feature,
-                     public broker::RemoteLogDescriber,
-                     public Ownership::History {
+/// The first shard runs the loops, and has the other shards work on their partitions.
+class Backup final : public broker::Feature, public broker::StoreGuard {
 public:
-    Backup(const broker::Services& services, broker::RemoteLogs& remote_logs)
+    Backup(const broker::Services& services, broker::RemoteLogs& logs)
         : Feature(services),
           services_(services),
-          remote_logs_(remote_logs),
-          errors_(services.metrics.counter(
-              "ottla_backup_errors_total",
-              "Failed attempts to back up the metadata or a compacted partition.")),
-          pending_(services.metrics.gauge(
-              "ottla_backup_pending_partitions",
-              "Compacted partitions that the current round of the backup has not copied yet.")),
+          status_(services_),
+          partitions_(services_, logs),
           background_(runtime()) {
-        if (runtime().shard().value() >= services.node.object_stores.size()) return;
-        objects_ = services.node.object_stores[runtime().shard().value()];
-        store_.emplace(runtime(), *objects_, 1);
-        if (runtime().shard() == ShardIndex{0}) ownership_.emplace(services, *store_, *this);
-        remote_logs.set_describer(*this);
+        logs.set_guard(*this);
+        if (runtime().shard() != ShardIndex{0}) return;
+        store_.emplace(runtime(), *services.node.object_stores.front(), 1);
+        ownership_.emplace(services, *store_, logs);
     }
 
-    void on_metadata(const metadata::MetadataImage& /*image*/) override {
-        if (!store_ || background_.is_stopped() || std::exchange(has_started_, true)) return;
-        if (ownership_) background_.spawn(back_up_metadata());
-        background_.spawn(copy_logs(CopyClass::offsets));
-        background_.spawn(copy_logs(CopyClass::topics));
+    void on_serving() override {
+        if (remote::is_rehearsal(services_.metadata.image())) return;
+        packs_.emplace(runtime().random(), std::clamp(services_.node.memory.hot_tail_bytes / 32,
+                                                      kMinPackBytes, kMaxPackBytes));
+        background_.spawn(follow_points());
+        background_.spawn(copy_partitions());
+        background_.spawn(measure());
     }
-
+    Task<> drain() override { return resign(); }
     Task<> resign() override {
         background_.stop();
-        if (objects_ != nullptr) objects_->close();
         co_return;
     }
-
-    Task<> stop() override {
-        co_await resign();
-        co_await background_.close();
-    }
+    Task<> stop() override { return background_.close(); }
 
     Task<Status> check_owner() override {
-        CO_TRY_STATUS(co_await generation());
+        auto check = [](Backup& first) { return first.ownership_->check(); };
+        CO_TRY_STATUS(co_await on(ShardIndex{0}, check));
         co_return Status();
     }
+    Task<Status> probe() override { return ownership_->probe(intervals().probe); }
+    [[nodiscard]] std::vector<std::string> problems() const override { return status_.problems(); }
 
-    Task<Status> describe(broker::PartitionKey key) override {
-        CO_TRY(const uint32_t current, co_await generation());
-        const replication::Partition* const partition = services_.partitions.find(key);
-        if (partition == nullptr) co_return fail(ErrorCode::not_leader_or_follower);
-        if (copy_class_of(*partition) != CopyClass::none) co_return Status();
-        PartitionBackup backup(services_, *store_, key,
-                               next_version(current, partition->leadership().epoch));
-        co_return co_await backup.describe_segments(remote_logs_);
-    }
-
-    Task<Result<bool>> has_remote_metadata() override {
-        for (uint32_t shard = 0; shard < router().count(); ++shard) {
-            auto check = [](Backup& there) { return there.has_remote_metadata_here(); };
-            Result<bool> found = co_await on(ShardIndex{shard}, check);
-            if (!found || *found) co_return found;
-        }
-        co_return false;
+    [[nodiscard]] remote::KeptSegments kept_segments(
+        const broker::PartitionKey& key) const override {
+        if (services_.node.faults.planted("delete-named-segments")) return {};
+        if (!point_) return {.deleted_after = kNoTimestamp};
+        const Offset from = point_->kept_start({key.topic_id, key.index});
+        const metadata::MetadataImage& image = services_.metadata.image();
+        if (!image.topic(key.topic_id) &&
+            metadata::TrashEntry(image, key.topic_id).number(metadata::kTrashPurged))
+            return {from};
+        const Settings& settings = services_.metadata.settings();
+        if (settings.flag(setting::kOttlaRemoteRetentionPaused))
+            return {.deleted_after = kNoTimestamp};
+        // The time covers the segments that continue a point, and those in a backup of version 0.3.
+        const WallTime now = std::min(point_->name.time, runtime().wall_time());
+        return {from, WallTime{now.value() - settings.number(setting::kOttlaBackupRetentionMs)},
+                has_held_points_};
     }
 
 private:
-    Task<Result<bool>> has_remote_metadata_here() {
-        const metadata::TopicPtr topic = services_.metadata.image().topic(remote::kMetadataTopic);
-        if (!topic) co_return fail(ErrorCode::would_block, "the node is starting");
-        for (const auto& [index, ignored] : topic->partitions) {
-            if (services_.partitions.is_opening({topic->id, index}))
-                co_return fail(ErrorCode::would_block, "the node is starting");
-            replication::Partition* const partition = services_.partitions.find({topic->id, index});
-            if (partition != nullptr && partition->log().log_end() > Offset{0}) co_return true;
+    [[nodiscard]] Intervals intervals() const { return Intervals(services_.metadata.settings()); }
+
+    /// One after another. Returns whether `work` has returned true on any.
+    template <class Work>
+    Task<bool> on_each_shard(Work work) {
+        bool any = false;
+        for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped(); ++shard) {
+            const bool result = co_await on(ShardIndex{shard}, work);
+            any = any || result;
         }
-        co_return false;
+        co_return any;
     }
 
-    Task<Result<uint32_t>> generation() {
-        return on(ShardIndex{0}, [](Backup& there) { return there.ownership_->check(); });
-    }
+    // Restore points.
 
-    remote::BackupVersion next_version(uint32_t current, LeaderEpoch epoch) {
-        return {current, static_cast<uint32_t>(epoch.value()), ++serial_};
-    }
-
-    void report(std::string_view what, const Error& error) {
-        const ErrorCode code = error.code;
-        if (code == ErrorCode::cancelled || code == ErrorCode::would_block ||
-            code == ErrorCode::not_leader_or_follower)
-            return;
-        errors_.add();
-        if (runtime().now() < next_warning_) return;
-        next_warning_ = runtime().now() + kBackupWarningInterval;
-        services_.log.write(LogLevel::warning,
-                            fmt::format("failed to back up {} to the remote store, will retry: {}",
-                                        what, error.detail));
-    }
-
-    Task<> back_up_metadata() {
-        MetadataBackup backup(services_, *store_);
+    Task<> follow_points() {
         while (!background_.is_stopped()) {
-            if (is_first_broker(services_.metadata.image(), services_.node.id)) {
-                const Status updated = co_await update_metadata(backup);
-                if (!updated) report("the metadata", updated.error());
-            } else {
-                backup.forget();
-            }
-            (void)co_await background_.sleep_for(backup.pause());
-        }
-    }
-
-    Task<Status> update_metadata(MetadataBackup& backup) {
-        CO_TRY(const uint32_t current, co_await generation());
-        co_return co_await backup.update(current);
-    }
-
-    Task<> copy_logs(CopyClass which) {
-        LogMarks verified;
-        while (!background_.is_stopped()) {
-            const Result<uint32_t> current = co_await generation();
-            if (current &&
-                (which == CopyClass::offsets ||
-                 services_.metadata.settings().flag(setting::kOttlaBackupCompactedEnable))) {
-                const auto due = co_await find_changed(which, *current, verified);
-                pending_.add(std::ssize(due));
-                auto copy = [&](size_t i) {
-                    return copy_log(due[i].first, due[i].second, verified);
-                };
-                (void)co_await fan_out(runtime(), due.size(), kParallelCopies, copy);
-            }
-            const Settings& settings = services_.metadata.settings();
-            const NumberKey key = settings.is_set(setting::kOttlaBackupIntervalMs)
-                                      ? setting::kOttlaBackupIntervalMs
-                                      : setting::kRemoteLogManagerTaskIntervalMs;
-            (void)co_await background_.sleep_for(
-                std::chrono::milliseconds(std::min<int64_t>(settings.number(key), INT32_MAX)));
-        }
-    }
-
-    /// Leaves in `verified` only the logs that have not changed.
-    Task<std::vector<LogMarks::value_type>> find_changed(CopyClass which,
-                                                         uint32_t current,
-                                                         LogMarks& verified) {
-        std::vector<LogMarks::value_type> changed;
-        LogMarks before = std::exchange(verified, {});
-        TimeSlice slice(runtime());
-        const auto& all = services_.partitions.all();
-        for (auto at = all.begin(); at != all.end();) {
-            const broker::PartitionKey key = at->first;
-            replication::Partition& partition = *at->second;
-            const storage::Log& log = partition.log();
-            if (copy_class_of(partition) == which && partition.replicas().is_leading() &&
-                log.log_end() > Offset{0}) {
-                const LogMark mark{current, partition.leadership().epoch, log.log_start(),
-                                   log.last_stable_offset(), log.size_bytes()};
-                auto known = before.extract(key);
-                if (known && known.mapped() == mark) {
-                    verified.insert(std::move(known));
-                } else {
-                    changed.emplace_back(key, mark);
+            // Tiering reports a store that cannot be used.
+            const Result<uint32_t> generation = co_await ownership_->check();
+            if (generation) {
+                const Status updated = co_await update_points(*generation);
+                status_.report(Activity::write_point, updated);
+                co_await publish_point(*generation);
+                if (updated && writer_ && writer_->is_collection_due()) {
+                    const Status collected = co_await writer_->collect(intervals().collection);
+                    status_.report(Activity::collect, collected);
                 }
             }
-            if (slice.is_over()) co_await slice.yield();
-            at = all.upper_bound(key);
+            (void)co_await background_.wait(reported_, runtime().now() + intervals().tick);
         }
-        co_return changed;
     }
 
-    Task<Status> copy_log(broker::PartitionKey key, LogMark mark, LogMarks& verified) {
-        const Result<uint32_t> current = co_await generation();
-        const metadata::TopicPtr topic = services_.metadata.image().topic(key.topic_id);
-        if (current == mark.generation && topic && !background_.is_stopped()) {
-            PartitionBackup backup(services_, *store_, key, next_version(*current, mark.epoch));
-            const Result<bool> has_written = co_await backup.copy_records();
-            if (!has_written)
-                report(fmt::format("{}-{}", topic->name, key.index.value()), has_written.error());
-            if (has_written && !*has_written) verified.emplace(key, mark);
+    Task<Status> update_points(uint32_t generation) {
+        const Intervals every = intervals();
+        const Instant now = runtime().now();
+        const bool is_waiting = !writer_ && (expects_point_since_ || !point_);
+        if (!listed_at_ ||
+            now - *listed_at_ >= (is_waiting ? every.poll : std::min(every.round, every.probe))) {
+            CO_TRY_STATUS(co_await known_.refresh(*store_));
+            listed_at_ = now;
+            co_await publish_point(generation);
         }
-        pending_.add(-1);
+        const bool is_due = !point_ || std::abs(runtime().wall_time().value() -
+                                                point_->name.time.value()) >= every.idle.count();
+        if (is_due && !expects_point_since_) expects_point_since_ = now;
+        if (!should_write_points(every)) {
+            writer_.reset();
+            status_.report(Activity::collect, Status());
+            co_return Status();
+        }
+        if (!writer_ || writer_->generation() != generation) {
+            writer_.emplace(
+                services_, *store_, known_,
+                remote::BackupName{.generation = generation, .writer = packs_->writer()});
+            next_poll_ = now;
+        }
+        if (now >= next_poll_) {
+            CO_TRY_STATUS(co_await writer_->read_reports());
+            next_poll_ = now + every.poll;
+        }
+        co_return co_await writer_->update(is_due);
+    }
+
+    /// A broker before this one may lack the store, or have a wrong one.
+    [[nodiscard]] bool should_write_points(const Intervals& every) const {
+        const metadata::MetadataImage& image = services_.metadata.image();
+        const int64_t rank = broker_rank(image, services_.node.id);
+        return image.is_alive(services_.node.id) &&
+               (rank == 0 || (point_ && point_->name.writer == packs_->writer()) ||
+                (expects_point_since_ &&
+                 runtime().now() - *expects_point_since_ > rank * every.takeover));
+    }
+
+    Task<> publish_point(uint32_t generation) {
+        const remote::RestorePointPtr newest =
+            known_.newest && known_.newest->name.generation == generation ? known_.newest : nullptr;
+        if (newest == point_) co_return;
+        expects_point_since_.reset();
+        remote::RestorePointPtr replaced = point_;
+        auto set = [newest, held = !known_.list.held.empty()](Backup& there) {
+            return there.set_point(newest, held);
+        };
+        (void)co_await on_each_shard(set);
+        auto release = [&replaced] { return std::exchange(replaced, nullptr) != nullptr; };
+        (void)co_await run_on_worker(runtime(), release);
+    }
+
+    Task<bool> set_point(remote::RestorePointPtr point, bool has_held_points) {
+        has_held_points_ = has_held_points;
+        point_ = std::move(point);
+        co_return true;
+    }
+
+    // This broker's partitions.
+
+    Task<> copy_partitions() {
+        // The rounds of all brokers begin together, so the parts of a point are of nearly the same time.
+        int64_t last_round = -1;
+        while (!background_.is_stopped()) {
+            const int64_t round = runtime().wall_time().value() / intervals().round.count();
+            const bool has_schemas = co_await has_new_schemas();
+            if (has_schemas || round != last_round) {
+                const Result<bool> has_more = co_await run_round();
+                if (!has_more) status_.report(Activity::copy, std::unexpected(has_more.error()));
+                last_round = has_more == false ? round : -1;
+                if (has_more == true) continue;
+            }
+            (void)co_await background_.sleep_for(intervals().tick);
+        }
+    }
+
+    Task<bool> has_new_schemas() {
+        const metadata::TopicPtr topic = services_.metadata.image().topic(metadata::kSchemasTopic);
+        if (!topic) co_return false;
+        const broker::PartitionKey key{topic->id, PartitionIndex{0}};
+        auto check = [key](Backup& there) { return there.partitions_.has_new_schemas(key); };
+        co_return co_await on(router().owner_of(key), check);
+    }
+
+    /// Returns whether copies are left for the next round.
+    Task<Result<bool>> run_round() {
+        const Result<uint32_t> generation = co_await ownership_->check();
+        const remote::RestorePointPtr point = point_;
+        if (!point || generation != point->name.generation ||
+            remote::is_behind(services_.metadata.image(), *point))
+            co_return fail(ErrorCode::would_block);
+        CO_TRY_STATUS(co_await packs_->flush(*store_));
+        const Instant end = runtime().now() + intervals().round;
+        CopyRound round{*point, *packs_, std::exchange(owes_report_, true)};
+        auto find = [&round](Backup& there) { return there.partitions_.find_changed(round); };
+        auto copy = [&round](Backup& there) { return there.partitions_.copy(round); };
+        bool has_more = co_await on_each_shard(find);
+        while (std::exchange(has_more, false)) {
+            for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped();
+                 ++shard) {
+                const bool is_unfinished = co_await on(ShardIndex{shard}, copy);
+                has_more = has_more || is_unfinished;
+                if (packs_->is_full()) CO_TRY_STATUS(co_await packs_->flush(*store_));
+            }
+            if (runtime().now() >= end) break;
+        }
+        CO_TRY_STATUS(co_await packs_->flush(*store_));
+        CO_TRY_STATUS(co_await write_report(round));
+        owes_report_ = false;
+        status_.report(Activity::copy, round.first_error);
+        co_return has_more;
+    }
+
+    Task<Status> write_report(const CopyRound& round) {
+        remote::BackupReport report;
+        report.broker = services_.node.id;
+        report.retention = remote::retention_settings(services_.metadata.settings());
+        const bool has_changes = round.has_changes || report.retention != reported_retention_;
+        // A report can be lost, so it is repeated until a point has it.
+        if (!has_changes && runtime().now() < next_repetition_) co_return Status();
+        auto add = [&](Backup& there) { return there.partitions_.add_to(report, round); };
+        (void)co_await on_each_shard(add);
+        if (background_.is_stopped()) co_return fail(ErrorCode::cancelled);
+        next_repetition_ = runtime().now() + intervals().idle;
+        if (!has_changes && report.partitions.empty()) co_return Status();
+        auto encode = [&report] { return remote::encode_report(report); };
+        Buffer bytes = co_await run_on_worker(runtime(), encode);
+        const remote::BackupName name =
+            packs_->next_name(round.point.name.generation, runtime().wall_time());
+        CO_TRY_STATUS(co_await store_->write(remote::report_key(name), std::move(bytes)));
+        reported_retention_ = std::move(report.retention);
+        if (!report.partitions.empty() && !expects_point_since_)
+            expects_point_since_ = runtime().now();
+        next_poll_ = Instant();
+        reported_.notify_all();
         co_return Status();
     }
 
+    Task<> measure() {
+        OldestUnsaved oldest;
+        for (Instant next; !background_.is_stopped();) {
+            const Intervals every = intervals();
+            // Without a listing it is unknown what the backup has.
+            if (listed_at_ && runtime().now() >= next) {
+                next = runtime().now() + every.poll;
+                oldest = {};
+                for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped();
+                     ++shard) {
+                    auto find = [point = known_.newest, oldest](Backup& there) {
+                        return there.partitions_.find_oldest_unsaved(point, oldest);
+                    };
+                    oldest = co_await on(ShardIndex{shard}, find);
+                }
+            }
+            status_.update(known_.newest, known_.list, oldest,
+                           std::max<Duration>(3 * every.idle, seconds(60)));
+            (void)co_await background_.sleep_for(seconds(1));
+        }
+    }
+
     const broker::Services services_;
-    const broker::RemoteLogs& remote_logs_;
-    Counter& errors_;
-    Gauge& pending_;
-    /// The control shard has no store.
-    ObjectStore* objects_ = nullptr;
+    BackupStatus status_;
+    LedPartitions partitions_;
+    /// The newest, if it is of this cluster's generation.
+    remote::RestorePointPtr point_;
+    bool has_held_points_ = false;
+
+    // Of the first shard only.
     std::optional<remote::BackupStore> store_;
     std::optional<Ownership> ownership_;
-    uint64_t serial_ = 0;
-    Instant next_warning_;
-    bool has_started_ = false;
+    std::optional<remote::PackWriter> packs_;
+    KnownPoints known_;
+    std::optional<Instant> listed_at_;
+    std::optional<Instant> expects_point_since_;
+    std::optional<PointWriter> writer_;
+    Instant next_poll_;
+    Event reported_{runtime()};
+    metadata::ConfigValues reported_retention_;
+    Instant next_repetition_;
+    bool owes_report_ = false;
     Background background_;
 };
 

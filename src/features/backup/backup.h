@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The backup feature: keeps in the remote store what `ottla restore` needs besides the segments (docs/adr/0161).
+// The backup feature: keeps in the remote store what `ottla restore` needs besides the segments (docs/adr/0202).
 // It derives everything from the cluster's state, may lag, and is never read by a request.
+//
+//   led_partitions, partition_copier   each broker stores the partitions that it leads, and reports them
+//   point_writer, collector            one broker merges the reports into restore points, and expires those
 #pragma once
 
 #include <memory>

@@ -5,9 +5,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
+#include <vector>
 
+#include "base/printable.h"
 #include "config/node_facts.h"
+#include "metadata/extensions.h"
+#include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
+#include "remote/format/segment_objects.h"
 #include "remote/store/store_config.h"
 #include "shard/metadata_view.h"
 
@@ -17,24 +23,26 @@ namespace {
 
 constexpr Duration kOwnerCheckInterval = std::chrono::seconds(10);
 constexpr Duration kOwnerRetryInterval = std::chrono::milliseconds(500);
-/// For the first broker to claim an empty folder.
+/// For each broker with a lower id to claim an empty bucket, and for the first to claim an empty folder.
+constexpr Duration kClaimStagger = std::chrono::seconds(3);
 constexpr Duration kClaimTimeout = std::chrono::seconds(10);
-
-/// Any other file may lie in a mount point whose mount is missing.
-bool proves_store(const ObjectInfo& object) {
-    return object.key == "ottla-store" || object.key.starts_with(".ottla/") ||
-           object.key.ends_with(".rsm-manifest");
-}
+/// Afterwards a store with the right owner is used although a part of the remote metadata is unavailable.
+constexpr Duration kIdentityTimeout = std::chrono::seconds(15);
 
 }  // namespace
 
-bool is_first_broker(const metadata::MetadataImage& image, BrokerId broker) {
-    const auto live = image.live_brokers();
-    return !live.empty() && live.front()->id == broker;
+int64_t broker_rank(const metadata::MetadataImage& image, BrokerId broker) {
+    return std::ranges::count_if(image.live_brokers(), [broker](const metadata::Broker* other) {
+        const auto version = other->features.find(metadata::kOttlaVersion);
+        return other->id < broker && version != other->features.end() &&
+               version->second.max >= metadata::kTrashLevel;
+    });
 }
 
-Ownership::Ownership(const broker::Services& services, remote::BackupStore& store, History& history)
-    : services_(services), store_(store), history_(history), checked_(services.ports.runtime) {
+Ownership::Ownership(const broker::Services& services,
+                     remote::BackupStore& store,
+                     broker::RemoteLogs& logs)
+    : services_(services), store_(store), logs_(logs), checked_(services.ports.runtime) {
     if (const auto config =
             remote::read_store_config(services.node.settings, {}).value_or(std::nullopt)) {
         location_ = config->location();
@@ -56,30 +64,26 @@ Task<Result<uint32_t>> Ownership::check() {
     co_return result_;
 }
 
+Task<Status> Ownership::probe(Duration interval) {
+    CO_TRY_STATUS(co_await check());
+    if (store_.runtime().now() < next_probe_) co_return Status();
+    const std::vector<std::string> keys{fmt::format(".ottla/probe-{}", services_.node.id.value())};
+    CO_TRY_STATUS(co_await store_.write(keys.front(), Buffer::copy_of("probe\n")));
+    // An earlier deletion may have arrived late.
+    CO_TRY_STATUS(co_await exists(keys.front()));
+    CO_TRY_STATUS(co_await store_.remove(keys));
+    next_probe_ = store_.runtime().now() + interval;
+    co_return Status();
+}
+
 Task<Result<uint32_t>> Ownership::read_or_claim() {
     CO_TRY(auto owner, co_await store_.read_owner());
     const metadata::ImagePtr image = services_.metadata.image_pointer();
     const metadata::TopicPtr topic = image->topic(remote::kMetadataTopic);
     if (!topic) co_return fail(ErrorCode::would_block, "__remote_log_metadata does not exist yet");
+    if (remote::is_rehearsal(*image)) co_return fail(ErrorCode::would_block, "this is a rehearsal");
     if (!owner) {
-        if (is_folder_) CO_TRY_STATUS(co_await check_folder_is_mounted());
-        CO_TRY(const auto backups, co_await store_.list(remote::kClusterBackupFolder));
-        // The owner's object may have been deleted, and new heads must outrank those that are there.
-        const ObjectInfo* const head = remote::newest_head(backups);
-        const remote::StoreOwner own{
-            head == nullptr ? 0 : remote::version_of(head->key)->generation + 1, topic->id};
-        if (head != nullptr) {
-            CO_TRY(const remote::ClusterHead backup, co_await store_.read_cluster_head(*head));
-            if (std::ranges::count(backup.topics, topic->id) == 0) owner.emplace();
-        }
-        if (!owner) {
-            CO_TRY_STATUS(co_await store_.write(remote::owner_key(own),
-                                                Buffer::copy_of(services_.node.cluster_id + '\n')));
-            CO_TRY(owner, co_await store_.read_owner());
-        }
-        if (!owner)
-            co_return fail(ErrorCode::io_error,
-                           location_ + " does not list the object that was just written");
+        CO_TRY(owner, co_await claim(topic->id));
     }
     if (owner->id != topic->id) {
         co_return fail(ErrorCode::invalid_config,
@@ -97,27 +101,108 @@ Task<Result<uint32_t>> Ownership::read_or_claim() {
                                    "or give it up with `ottla broker unregister {1} --force`",
                                    location_, id.value()));
     }
+    if (!is_identified_) {
+        CO_TRY_STATUS(co_await check_identity(true));
+        CO_TRY_STATUS(co_await check_location(owner->generation));
+        is_identified_ = true;
+    }
+    (void)co_await logs_.record_claim();  // The next check tries again.
     co_return owner->generation;
 }
 
-Task<Status> Ownership::check_folder_is_mounted() {
-    CO_TRY(const ObjectPage page, co_await store_.list_page("", ""));
-    if (std::ranges::any_of(page.objects, proves_store)) co_return Status();
-    CO_TRY(const bool was_used, co_await history_.has_remote_metadata());
-    if (!was_used && is_first_broker(services_.metadata.image(), services_.node.id))
-        co_return Status();
-    const Instant now = store_.runtime().now();
-    if (!unclaimed_since_) unclaimed_since_ = now;
+Task<Result<remote::StoreOwner>> Ownership::claim(Uuid id) {
+    CO_TRY(const auto earlier, co_await owner_of_backup(id));
+    if (earlier && earlier->id != id) co_return *earlier;
+    CO_TRY_STATUS(co_await check_identity(earlier.has_value()));
+    const std::string key = remote::owner_key(earlier.value_or(remote::StoreOwner{0, id}));
+    CO_TRY_STATUS(co_await store_.write(key, Buffer::copy_of(services_.node.cluster_id + '\n')));
+    CO_TRY(const auto owner, co_await store_.read_owner());
+    if (owner) co_return *owner;
+    co_return fail(ErrorCode::io_error,
+                   location_ + " does not list the object that was just written");
+}
+
+/// The owner's object may have been deleted.
+Task<Result<std::optional<remote::StoreOwner>>> Ownership::owner_of_backup(Uuid id) {
+    CO_TRY(const remote::PointList points, co_await store_.list_points());
+    CO_TRY(const remote::RestorePointPtr point, co_await store_.read_newest_point(points));
+    if (point) co_return remote::StoreOwner{point->name.generation, point->owner};
+    CO_TRY(const auto heads, co_await store_.list(remote::kClusterBackupFolder));
+    const ObjectInfo* const head = remote::newest_head(heads);
+    if (head == nullptr) co_return std::nullopt;
+    CO_TRY(const remote::ClusterHead backup, co_await store_.read_cluster_head(*head));
+    co_return remote::StoreOwner{remote::version_of(head->key)->generation,
+                                 std::ranges::count(backup.topics, id) == 0 ? Uuid() : id};
+}
+
+Task<Status> Ownership::check_identity(bool has_backup) {
+    if (!unidentified_since_) unidentified_since_ = store_.runtime().now();
+    const broker::StoreUse use = co_await logs_.store_use();
+    const Duration waited = store_.runtime().now() - *unidentified_since_;
+    if (!use.is_current && (!has_backup || waited < kIdentityTimeout))
+        co_return fail(ErrorCode::would_block, "__remote_log_metadata is not available");
+    CO_TRY(std::string mismatch, co_await find_mismatch(use, has_backup));
+    const int64_t rank = broker_rank(services_.metadata.image(), services_.node.id);
+    if (!has_backup && !use.newest && !use.is_claimed && rank > 0) {
+        if (waited < (is_folder_ ? kClaimTimeout : kClaimStagger * rank))
+            co_return fail(ErrorCode::would_block);
+        if (is_folder_)
+            mismatch =
+                "has nothing of this cluster, although the broker with the lowest id should have "
+                "written to it";
+    }
+    if (mismatch.empty()) co_return Status();
+    // Another broker may have claimed it since this one has looked.
+    CO_TRY(const auto owner, co_await store_.read_owner());
+    if (owner && !has_backup) co_return fail(ErrorCode::would_block);
+    co_return co_await refuse(std::move(mismatch));
+}
+
+/// A fresh copy lacks nothing. Each broker has its own object, since mount points may differ.
+Task<Status> Ownership::check_location(uint32_t generation) {
+    constexpr size_t kMaxLength = 8192;
+    const std::string key =
+        fmt::format(".ottla/location-{}-{}", generation, services_.node.id.value());
+    const Result<Buffer> known = co_await store_.read(key, {0, kMaxLength});
+    if (!known && known.error().code != ErrorCode::not_found)
+        co_return std::unexpected(known.error());
+    if (known && known->text() == location_) co_return Status();
+    if (known)
+        CO_TRY_STATUS(co_await refuse("may be a copy of " + printable(known->text(), kMaxLength) +
+                                      ", which this broker has used before"));
+    co_return co_await store_.write(key, Buffer::copy_of(location_));
+}
+
+Task<Status> Ownership::refuse(std::string mismatch) {
+    CO_TRY(const bool is_chosen, co_await exists("ottla-store"));
+    if (is_chosen) co_return Status();
     co_return fail(
-        was_used || now - *unclaimed_since_ > kClaimTimeout ? ErrorCode::invalid_config
-                                                            : ErrorCode::would_block,
-        fmt::format("the folder {} has nothing of this cluster, although {}. Check that it is "
-                    "mounted, and shared by "
-                    "all brokers; "
-                    "to use it as it is, create a file named ottla-store in it",
-                    location_,
-                    was_used ? "the cluster has uploaded segments"
-                             : "the broker with the lowest id should have written to it"));
+        ErrorCode::invalid_config,
+        fmt::format("{} {}. Check {}; to use it as it is, create {} named ottla-store in it",
+                    location_, mismatch,
+                    is_folder_ ? "that it is mounted, and shared by all brokers"
+                               : "the bucket and the prefix",
+                    is_folder_ ? "a file" : "an object"));
+}
+
+Task<Result<std::string>> Ownership::find_mismatch(broker::StoreUse use, bool has_backup) {
+    const bool may_be_ours = has_backup || !use.is_claimed;
+    const std::string empty = "has nothing of this cluster, which has used a store before";
+    if (!use.newest) co_return may_be_ours ? std::string() : empty;
+    const std::string key = remote::keys_of(use.newest->partition, use.newest->segment).manifest;
+    CO_TRY(bool has_segment, co_await exists(key));
+    const auto recorded = remote::recorded_keys_of(use.newest->partition, use.newest->segment);
+    if (!has_segment && recorded && may_be_ours) {
+        CO_TRY(has_segment, co_await exists(recorded->manifest));
+    }
+    if (has_segment) co_return std::string();
+    co_return has_backup ? "may be a copy of this cluster's store, since it lacks " + key : empty;
+}
+
+Task<Result<bool>> Ownership::exists(std::string key) {
+    const Result<Buffer> byte = co_await store_.read(std::move(key), {0, 1});
+    if (byte || byte.error().code == ErrorCode::not_found) co_return byte.has_value();
+    co_return std::unexpected(byte.error());
 }
 
 }  // namespace ottla::backup

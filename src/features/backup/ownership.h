@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ownership: whether this cluster may write to the remote store. It claims a store that has no owner. The check also
-// shows a wrong bucket or key before anything depends on the store. One on the first shard serves the node.
+// Ownership: whether the configured store is this cluster's, and allows what it needs. One on the first
+// shard serves the node.
+//
+// Invariant: a cluster claims a store once. A place without its objects, or a copy of its
+// store, is a wrong setting or a missing mount until the operator says otherwise.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "contracts/remote_logs.h"
 #include "metadata/image.h"
 #include "ottla/sync.h"
 #include "remote/backup/backup_store.h"
@@ -14,37 +18,44 @@
 
 namespace ottla::backup {
 
-/// The broker that acts for the cluster. Two at once do no harm.
-bool is_first_broker(const metadata::MetadataImage& image, BrokerId broker);
+/// How many live brokers with a lower id can write restore points. The first acts for the cluster, and the
+/// others one after another if it does not. Two at once do no harm.
+int64_t broker_rank(const metadata::MetadataImage& image, BrokerId broker);
 
 class Ownership {
 public:
-    class History {
-    public:
-        /// Whether this node's replicas of `__remote_log_metadata` have a record. would_block while they open.
-        virtual Task<Result<bool>> has_remote_metadata() = 0;
+    Ownership(const broker::Services& services,
+              remote::BackupStore& store,
+              broker::RemoteLogs& logs);
 
-    protected:
-        ~History() = default;
-    };
-
-    Ownership(const broker::Services& services, remote::BackupStore& store, History& history);
-
-    /// The generation to write with. Results are cached briefly. would_block: the cluster is still starting.
+    /// The generation to write with. Results are cached briefly. would_block: the cluster is still starting,
+    /// or is a rehearsal.
     Task<Result<uint32_t>> check();
+    /// Also writes, reads and deletes an object, unless that has succeeded within `interval`.
+    Task<Status> probe(Duration interval);
 
 private:
     Task<Result<uint32_t>> read_or_claim();
-    Task<Status> check_folder_is_mounted();
+    Task<Result<remote::StoreOwner>> claim(Uuid id);
+    Task<Result<std::optional<remote::StoreOwner>>> owner_of_backup(Uuid id);
+    Task<Status> check_identity(bool has_backup);
+    Task<Status> check_location(uint32_t generation);
+    /// Succeeds if the operator has chosen this store all the same.
+    Task<Status> refuse(std::string mismatch);
+    /// What the store lacks to be this cluster's; empty if nothing.
+    Task<Result<std::string>> find_mismatch(broker::StoreUse use, bool has_backup);
+    Task<Result<bool>> exists(std::string key);
 
     const broker::Services services_;
     remote::BackupStore& store_;
-    History& history_;
+    broker::RemoteLogs& logs_;
     std::string location_ = "the remote store";
     bool is_folder_ = false;
     Result<uint32_t> result_;
     Instant valid_until_;
-    std::optional<Instant> unclaimed_since_;
+    Instant next_probe_;
+    std::optional<Instant> unidentified_since_;
+    bool is_identified_ = false;
     bool is_checking_ = false;
     Event checked_;
 };

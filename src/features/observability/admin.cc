@@ -13,6 +13,8 @@
 #include "features/observability/group_metrics.h"
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
+#include "health/backup.h"
+#include "remote/backup/saved_metadata.h"
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
@@ -136,7 +138,14 @@ Task<http::Response> Admin::ready(http::Request /*request*/) {
 Task<std::vector<health::Condition>> Admin::conditions() {
     const auto work = [](Admin& first) { return first.health_.node_state(); };
     const health::NodeState node = co_await on(ShardIndex{0}, work);
-    co_return node.conditions();
+    std::vector<health::Condition> found = node.conditions();
+    if (!node_.object_stores.empty()) {
+        const Metrics& metrics = monitor_.instance_on(ShardIndex{0}).metrics();
+        std::ranges::move(
+            health::backup_conditions(metrics, remote::is_rehearsal(metadata_.image())),
+            std::back_inserter(found));
+    }
+    co_return found;
 }
 
 Task<health::Assessment> Admin::assess_cluster(std::optional<controller::Asker> user) {

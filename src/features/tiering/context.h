@@ -18,6 +18,8 @@ struct TieringContext {
     Background& background;
     TieringStatus& status;
     RemoteMetadata& metadata;
+    /// Set before the node starts.
+    broker::StoreGuard* guard = nullptr;
 
     /// Valid until the next wait, or under Partition::enter. `cancelled` if this node no longer has it.
     [[nodiscard]] Result<replication::Partition*> partition(const PartitionKey& key) const {

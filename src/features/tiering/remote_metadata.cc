@@ -5,9 +5,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <string>
 
+#include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "ottla/fan_out.h"
 #include "ottla/log.h"
 #include "records/records.h"
 #include "shard/metadata_view.h"
@@ -55,6 +58,10 @@ Task<Status> RemoteMetadata::wait_for(PartitionKey source, Offset end) {
 
 Task<Status> RemoteMetadata::sync(PartitionKey key) {
     CO_TRY(const PartitionKey source, metadata_partition(key));
+    co_return co_await sync_source(source);
+}
+
+Task<Status> RemoteMetadata::sync_source(PartitionKey source) {
     CO_TRY(const Offset end, co_await client_.list_offset(source, broker::OffsetSpec::latest));
     co_return co_await wait_for(source, end);
 }
@@ -86,6 +93,60 @@ Task<Status> RemoteMetadata::write(remote::RemotePartition partition,
                        remote::encode_event({kind, partition, std::move(segment)}).span());
     }
     CO_TRY(Buffer batch, builder.finish());
+    co_return co_await append(source, std::move(batch));
+}
+
+Task<broker::StoreUse> RemoteMetadata::store_use() {
+    const metadata::TopicPtr topic = services_.metadata.image().topic(remote::kMetadataTopic);
+    auto sync_one = [&](size_t i) {
+        return sync_source({topic->id, PartitionIndex{static_cast<int32_t>(i)}});
+    };
+    const size_t count = topic ? topic->partitions.size() : 0;
+    const Status synced = co_await fan_out(runtime(), count, 8, sync_one);
+    broker::StoreUse use{topic && synced, is_claimed_, std::nullopt};
+    for (uint32_t shard = 0; shard < router().count(); ++shard) {
+        auto work = [use](RemoteMetadata& there) { return there.add_newest(use); };
+        use = co_await on(ShardIndex{shard}, work);
+    }
+    co_return use;
+}
+
+Task<broker::StoreUse> RemoteMetadata::add_newest(broker::StoreUse use) {
+    TimeSlice slice(runtime());
+    for (auto at = logs_.begin(); at != logs_.end();) {
+        const PartitionKey key = at->first;
+        for (const auto& [end, segment] : std::views::reverse(at->second.segments())) {
+            if (segment.state != SegmentState::copy_finished) continue;
+            if (services_.metadata.image().topic(key.topic_id) &&
+                (!use.newest || use.newest->segment.event_time < segment.event_time))
+                use.newest = {.partition = {segment.topic, key.topic_id, key.index},
+                              .segment = segment};
+            break;
+        }
+        if (slice.is_over()) co_await slice.yield();
+        at = logs_.upper_bound(key);
+    }
+    co_return use;
+}
+
+/// The record is the deletion of a partition that is never tiered, which other versions and Kafka skip.
+Task<Status> RemoteMetadata::record_claim() {
+    if (is_claimed_) co_return Status();
+    CO_TRY(const PartitionKey any, metadata_partition({}));
+    remote::MetadataEvent event{
+        remote::MetadataEvent::Kind::delete_partition,
+        {std::string(remote::kMetadataTopic), any.topic_id, PartitionIndex{0}},
+        {}};
+    event.segment.broker = services_.node.id;
+    event.segment.event_time = runtime().wall_time();
+    BatchBuilder builder(services_.codecs, {});
+    builder.append(event.segment.event_time, std::nullopt, remote::encode_event(event).span());
+    CO_TRY(Buffer batch, builder.finish());
+    CO_TRY(const PartitionKey source, metadata_partition({any.topic_id, PartitionIndex{0}}));
+    co_return co_await append(source, std::move(batch));
+}
+
+Task<Status> RemoteMetadata::append(PartitionKey source, Buffer batch) {
     const Result<Offset> end = co_await client_.append(source, std::move(batch));
     if (!end)
         co_return fail(end.error().code, fmt::format("{}-{}: {}", remote::kMetadataTopic,
@@ -107,6 +168,10 @@ Task<Status> RemoteMetadata::on_records(PartitionIndex index,
                                 fmt::format("tiered storage: ignoring offset {} of {}-{}: {}",
                                             record.offset.value(), remote::kMetadataTopic,
                                             index.value(), event.error().detail));
+            continue;
+        }
+        if (event->partition.topic == remote::kMetadataTopic) {
+            is_claimed_ = true;
             continue;
         }
         if (services_.node.witness != nullptr)
@@ -146,6 +211,7 @@ Task<> RemoteMetadata::on_reset() {
 Task<Status> RemoteMetadata::clear() {
     logs_.clear();
     loaded_.clear();
+    is_claimed_ = false;
     status_.known_segments.set(0);
     co_return Status();
 }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "contracts/remote_logs.h"
 #include "features/tiering/state/remote_log.h"
 #include "features/tiering/status.h"
 #include "shard/topic_follower.h"
@@ -44,6 +45,10 @@ public:
                        std::vector<RemoteSegment> segments,
                        SegmentState state);
 
+    // As in broker::RemoteLogs, on the first shard.
+    Task<broker::StoreUse> store_use();
+    Task<Status> record_claim();
+
     void on_metadata();
 
 private:
@@ -52,6 +57,9 @@ private:
     Task<> on_reset() override;
     Task<Status> apply(std::vector<remote::MetadataEvent> events);
     Task<Status> clear();
+    Task<Status> sync_source(PartitionKey source);
+    Task<Status> append(PartitionKey source, Buffer batch);
+    Task<broker::StoreUse> add_newest(broker::StoreUse use);
     Task<Status> wait_for(PartitionKey source, Offset end);
 
     const broker::Services& services_;
@@ -62,6 +70,7 @@ private:
     const RemoteLog empty_{};
     std::set<PartitionKey> changed_;
     std::set<PartitionKey> loaded_;
+    bool is_claimed_ = false;
 };
 
 }  // namespace ottla::tiering

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "ottla/log.h"
+#include "ottla/object_store.h"
 
 namespace ottla::tiering {
 
@@ -21,6 +22,7 @@ constexpr OperationNames kOperationNames[] = {
     {"upload", "cannot upload segments"},
     {"read", "cannot read remote segments"},
     {"delete", "cannot delete remote segments"},
+    {"verify", "keeps local segments, because it cannot read the remote copies"},
     {"replicate", "cannot start a replica behind the remote segments"}};
 
 /// Longer than a failover.
@@ -109,8 +111,7 @@ Duration retry_delay(Runtime& runtime, uint32_t failures) {
 }
 
 Instant store_deadline(const Runtime& runtime, uint64_t bytes) {
-    constexpr uint64_t kMinBytesPerSecond = 512ULL * 1024;
-    return runtime.now() + std::chrono::seconds(10 + bytes / kMinBytesPerSecond);
+    return runtime.now() + stall_timeout(bytes);
 }
 
 }  // namespace ottla::tiering

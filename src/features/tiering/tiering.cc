@@ -53,20 +53,26 @@ public:
     }
     Task<> stop() override { return background_.close(); }
 
-    void set_describer(broker::RemoteLogDescriber& describer) override {
-        writer_.set_describer(describer);
-    }
-    [[nodiscard]] std::vector<RemoteSegment> live_segments(const PartitionKey& key) const override {
-        std::vector<RemoteSegment> live;
-        const Result<replication::Partition*> partition = context_.partition(key);
-        if (!partition || (*partition)->remote_tier() == nullptr) return live;
-        const storage::Log& log = (*partition)->log();
+    void set_guard(broker::StoreGuard& guard) override { context_.guard = &guard; }
+    Task<Result<broker::LiveSegments>> live_segments(PartitionKey key, Offset from) override {
+        CO_TRY(replication::Partition* const partition, context_.partition(key));
+        storage::Log& log = partition->log();
+        broker::LiveSegments live;
         const RemoteLog& remote = metadata_.of(key);
-        while (const RemoteSegment* const next = remote.covering(
-                   live.empty() ? log.log_start() : live.back().end, lineage_of(log)))
-            live.push_back(*next);
-        return live;
+        while (const RemoteSegment* const next = remote.covering(from, lineage_of(log))) {
+            live.segments.push_back(*next);
+            from = next->end;
+        }
+        if (!metadata_.is_loaded(key) || from < log.local_log_start() ||
+            from > log.last_stable_offset())
+            co_return fail(ErrorCode::would_block);
+        if (live.segments.empty()) co_return live;
+        const Gate::Pass inside = partition->enter();
+        CO_TRY(live.aborted, co_await aborted_across(log, from));
+        co_return live;
     }
+    Task<broker::StoreUse> store_use() override { return metadata_.store_use(); }
+    Task<Status> record_claim() override { return metadata_.record_claim(); }
 
 private:
     Task<> on_all_shards(Task<Status> (Tiering::*step)()) {
@@ -91,8 +97,8 @@ private:
             if (!services_.metadata.image().topic(remote::kMetadataTopic))
                 services_.topic_creator.create(std::string(remote::kMetadataTopic),
                                                "for tiered storage");
-            const Status owned = co_await writer_.check_owner();
-            status_.report(Operation::access, {}, owned);
+            const Status usable = co_await context_.guard->probe();
+            status_.report(Operation::access, {}, usable);
             (void)co_await background_.sleep_for(std::chrono::seconds(1));
         }
     }
@@ -136,15 +142,19 @@ private:
         const replication::Partition& partition) const override {
         return replicas_.usage(key_of(partition));
     }
-    [[nodiscard]] std::vector<std::string> problems() const override { return status_.problems(); }
+    [[nodiscard]] std::vector<std::string> problems() const override {
+        std::vector<std::string> found = status_.problems();
+        std::ranges::move(context_.guard->problems(), std::back_inserter(found));
+        return found;
+    }
 
     const broker::Services& services_;
     Background background_{runtime()};
     TieringStatus status_;
     broker::TopicClient client_;
     RemoteMetadata metadata_{services_, client_, background_, status_};
-    const TieringContext context_{services_,   runtime(), store_of_shard(services_),
-                                  background_, status_,   metadata_};
+    TieringContext context_{services_,   runtime(), store_of_shard(services_),
+                            background_, status_,   metadata_};
     StoreWriter writer_{context_};
     TieredReplicas replicas_{context_, writer_};
     DeletedTopics deleted_{context_, writer_};

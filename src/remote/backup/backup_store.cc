@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -12,18 +14,15 @@ namespace ottla::remote {
 
 namespace {
 
-constexpr Duration kBackupCallTimeout = std::chrono::seconds(15);
-constexpr uint64_t kMinBackupBytesPerSecond = 100'000;
 constexpr Duration kFirstBackupBackoff = std::chrono::milliseconds(50);
 constexpr uint64_t kMaxBackupObjectBytes = 1U << 30U;
-constexpr size_t kMaxKeysPerRemove = 1000;
+constexpr size_t kMaxKeysPerRemove = 250;
 
 }  // namespace
 
 template <class Call>
 std::invoke_result_t<Call&, Instant> BackupStore::with_retries(uint64_t bytes, Call call) {
-    const Duration timeout =
-        kBackupCallTimeout + std::chrono::seconds(bytes / kMinBackupBytesPerSecond);
+    const Duration timeout = stall_timeout(bytes);
     for (int attempt = 0;; ++attempt) {
         auto result = co_await call(runtime_.now() + timeout);
         const ErrorCode code = result ? ErrorCode::none : result.error().code;
@@ -36,17 +35,20 @@ std::invoke_result_t<Call&, Instant> BackupStore::with_retries(uint64_t bytes, C
 
 template <class Decode>
 Task<std::invoke_result_t<Decode&, Buffer>> BackupStore::read_verified(std::string key,
-                                                                       uint64_t size,
+                                                                       ObjectRange range,
                                                                        Decode decode) {
-    const ObjectRange whole{0, std::clamp<uint64_t>(size, 1, kMaxBackupObjectBytes)};
-    // The second read tells a corrupt object from a corrupt transfer.
-    for (bool is_last = false;; is_last = true) {
-        CO_TRY(const Buffer bytes, co_await read(key, whole));
+    range.max_bytes = std::clamp<uint64_t>(range.max_bytes, 1, kMaxBackupObjectBytes);
+    // The object is corrupt, and not its transfer, if two reads agree.
+    constexpr int kMaxReads = 6;
+    std::optional<Buffer> previous;
+    for (int reads = 0; reads < kMaxReads; ++reads) {
+        CO_TRY(const Buffer bytes, co_await read(key, range));
         auto verify = [&] { return decode(bytes); };
         auto result = co_await run_on_worker(runtime_, verify);
         if (!result) result.error().detail.insert(0, key + ": ");
-        if (result || is_last) co_return result;
+        if (result || std::exchange(previous, bytes) == bytes) co_return result;
     }
+    co_return fail(ErrorCode::io_error, key + ": each read returns other bytes");
 }
 
 Task<Result<ObjectPage>> BackupStore::list_page(std::string folder, std::string page) {
@@ -74,21 +76,57 @@ Task<Result<Buffer>> BackupStore::read(std::string key, ObjectRange range) {
     co_return co_await with_retries(range.max_bytes, call);
 }
 
-Task<Result<PartitionHead>> BackupStore::read_partition_head(ObjectInfo object) {
-    return read_verified(std::move(object.key), object.size, &decode_partition_head);
+Task<Result<PointList>> BackupStore::list_points() {
+    CO_TRY(const auto objects, co_await list(kPointsFolder));
+    PointList found;
+    for (const ObjectInfo& object : objects) {
+        const auto name = backup_name(object.key);
+        if (name && object.key == point_key(*name)) found.points.emplace(*name, object.size);
+        if (name && object.key == hold_key(*name)) found.held.insert(*name);
+    }
+    co_return found;
+}
+
+Task<Result<RestorePoint>> BackupStore::read_point(BackupName name, uint64_t size) {
+    CO_TRY(RestorePoint point, co_await read_verified(point_key(name), {0, size}, &decode_point));
+    point.name = name;
+    co_return point;
+}
+
+Task<Result<BackupReport>> BackupStore::read_report(BackupName name, uint64_t size) {
+    CO_TRY(BackupReport report,
+           co_await read_verified(report_key(name), {0, size}, &decode_report));
+    report.name = name;
+    co_return report;
+}
+
+Task<Result<RestorePointPtr>> BackupStore::read_newest_point(const PointList& list) {
+    for (const auto& [name, size] : std::views::reverse(list.points)) {
+        auto point = co_await read_point(name, size);
+        if (point) co_return std::make_shared<const RestorePoint>(*std::move(point));
+        if (point.error().code != ErrorCode::corrupt) co_return std::unexpected(point.error());
+    }
+    co_return nullptr;
+}
+
+Task<Result<PartitionBackup>> BackupStore::read_partition_head(ObjectInfo object) {
+    auto decode = [&object](const Buffer& bytes) {
+        return decode_partition_head(object.key, bytes);
+    };
+    co_return co_await read_verified(object.key, {0, object.size}, decode);
 }
 
 Task<Result<ClusterHead>> BackupStore::read_cluster_head(ObjectInfo object) {
-    return read_verified(std::move(object.key), object.size, &decode_cluster_head);
+    return read_verified(std::move(object.key), {0, object.size}, &decode_cluster_head);
 }
 
-Task<Result<Buffer>> BackupStore::read_part(std::string folder, BackupPart part) {
-    auto verify = [part](const Buffer& bytes) -> Result<Buffer> {
-        if (content_hash(bytes) != part.version.serial)
+Task<Result<Buffer>> BackupStore::read_extent(Extent extent) {
+    auto verify = [&extent](const Buffer& bytes) -> Result<Buffer> {
+        if (content_hash(bytes) != extent.hash)
             return fail(ErrorCode::corrupt, "checksum mismatch");
         return bytes;
     };
-    co_return co_await read_verified(part_key(folder, part.version), part.size, verify);
+    co_return co_await read_verified(extent.key, {extent.position, extent.size}, verify);
 }
 
 Task<Status> BackupStore::write(std::string key, Buffer bytes) {

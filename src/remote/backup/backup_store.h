@@ -14,7 +14,6 @@ namespace ottla::remote {
 
 class BackupStore {
 public:
-    /// A command retries with backoff. A broker makes one attempt, since it repeats its whole pass.
     BackupStore(Runtime& runtime, ObjectStore& store, int attempts)
         : runtime_(runtime), store_(store), attempts_(attempts) {}
 
@@ -24,9 +23,14 @@ public:
     Task<Result<std::vector<ObjectInfo>>> list(std::string folder);
     Task<Result<std::optional<StoreOwner>>> read_owner();
     Task<Result<Buffer>> read(std::string key, ObjectRange range);
-    Task<Result<PartitionHead>> read_partition_head(ObjectInfo object);
+    Task<Result<PointList>> list_points();
+    Task<Result<RestorePoint>> read_point(BackupName name, uint64_t size);
+    Task<Result<BackupReport>> read_report(BackupName name, uint64_t size);
+    /// Skips those that are corrupt. Null without any.
+    Task<Result<RestorePointPtr>> read_newest_point(const PointList& list);
+    Task<Result<PartitionBackup>> read_partition_head(ObjectInfo object);
     Task<Result<ClusterHead>> read_cluster_head(ObjectInfo object);
-    Task<Result<Buffer>> read_part(std::string folder, BackupPart part);
+    Task<Result<Buffer>> read_extent(Extent extent);
     Task<Status> write(std::string key, Buffer bytes);
     Task<Status> remove(std::vector<std::string> keys);
 
@@ -35,7 +39,7 @@ private:
     std::invoke_result_t<Call&, Instant> with_retries(uint64_t bytes, Call call);
     template <class Decode>
     Task<std::invoke_result_t<Decode&, Buffer>> read_verified(std::string key,
-                                                              uint64_t size,
+                                                              ObjectRange range,
                                                               Decode decode);
 
     Runtime& runtime_;

@@ -16,6 +16,8 @@ namespace {
 constexpr int16_t kHeadFormat = 1;
 constexpr protocol::Lengths kHeadLengths = protocol::Lengths::classic;
 
+}  // namespace
+
 Buffer framed_head(const Chain& fields) {
     protocol::Writer out;
     out.int16(kHeadFormat);
@@ -39,50 +41,30 @@ Result<Buffer> head_fields(const Buffer& bytes) {
     return bytes.slice(sizeof(int16_t), bytes.size() - kFrameBytes);
 }
 
-}  // namespace
-
-uint64_t PartitionHead::content_bytes() const {
-    uint64_t bytes = tail.size();
-    for (const BackupPart& part : parts) bytes += part.size;
-    return bytes;
-}
-
-Buffer encode_head(const PartitionHead& head) {
-    protocol::Writer out;
-    out.boolean(head.kind == PartitionHead::Kind::batches);
-    out.int64(head.written.value());
-    out.int64(head.log_start.value());
-    out.int64(head.end.value());
-    out.int32(head.last_epoch.value());
-    out.array_size(head.aborted.size(), kHeadLengths);
-    for (const ProducerId producer : head.aborted) out.int64(producer.value());
-    out.array_size(head.parts.size(), kHeadLengths);
-    for (const BackupPart& part : head.parts) {
-        out.uint32(part.version.generation);
-        out.uint32(part.version.leader_epoch);
-        out.int64(static_cast<int64_t>(part.version.serial));
-        out.uint32(part.size);
-    }
-    out.bytes(head.tail, kHeadLengths);
-    return framed_head(out.finish());
-}
-
-Result<PartitionHead> decode_partition_head(const Buffer& bytes) {
+Result<PartitionBackup> decode_partition_head(const std::string& key, const Buffer& bytes) {
     TRY(Buffer fields, head_fields(bytes));
     protocol::Reader in{std::move(fields)};
     in.lift_array_limits();
-    PartitionHead head;
-    if (in.boolean()) head.kind = PartitionHead::Kind::batches;
+    PartitionBackup head;
+    const BackupVersion version = version_of(key).value_or(BackupVersion());
+    head.generation = version.generation;
+    head.leader_epoch = LeaderEpoch{static_cast<int32_t>(version.leader_epoch)};
+    head.kind = in.boolean() ? PartitionBackup::Kind::batches : PartitionBackup::Kind::segments;
     head.written = WallTime{in.int64()};
     head.log_start = Offset{in.int64()};
     head.end = Offset{in.int64()};
     head.last_epoch = LeaderEpoch{in.int32()};
     for (size_t left = in.array_size(kHeadLengths); left > 0 && in.ok(); --left)
         head.aborted.emplace_back(in.int64());
-    for (size_t left = in.array_size(kHeadLengths); left > 0 && in.ok(); --left)
-        head.parts.push_back(
-            {{in.uint32(), in.uint32(), static_cast<uint64_t>(in.int64())}, in.uint32()});
-    head.tail = in.bytes(kHeadLengths);
+    for (size_t left = in.array_size(kHeadLengths); left > 0 && in.ok(); --left) {
+        const BackupVersion part{in.uint32(), in.uint32(), static_cast<uint64_t>(in.int64())};
+        head.extents.push_back({part_key(key.substr(0, key.rfind('/') + 1), part), 0, in.uint32(),
+                                part.serial, head.end});
+    }
+    if (const Buffer tail = in.bytes(kHeadLengths); !tail.empty())
+        head.extents.push_back(
+            {key, static_cast<uint32_t>(bytes.size() - sizeof(uint32_t) - tail.size()),
+             static_cast<uint32_t>(tail.size()), content_hash(tail), head.end});
     if (!in.finished() || head.log_start < Offset{0} || head.end < head.log_start)
         return fail(ErrorCode::corrupt, "invalid fields");
     return head;
@@ -120,17 +102,14 @@ uint64_t content_hash(const Buffer& bytes) {
         as_bytes(security::digest(security::Hash::sha256, bytes.text())).data());
 }
 
-std::vector<Buffer> encode_segment_list(const std::vector<RemoteSegment>& segments) {
-    std::vector<Buffer> pieces;
+Buffer encode_segment_list(const std::vector<RemoteSegment>& segments) {
     protocol::Writer out;
     MetadataEvent event;
     for (const RemoteSegment& segment : segments) {
         event.segment = segment;
         out.bytes(encode_event(event), kHeadLengths);
-        if (segment.id.bytes[2] == 0) pieces.push_back(out.finish().flatten());
     }
-    pieces.push_back(out.finish().flatten());
-    return pieces;
+    return out.finish().flatten();
 }
 
 Status decode_segment_list(const Buffer& bytes, std::vector<RemoteSegment>& into) {

@@ -26,7 +26,41 @@ T number_at(std::string_view name, size_t position, size_t digits) {
     return whole_number<T>(name.substr(std::min(position, name.size()), digits)).value_or(0);
 }
 
+std::string named_key(std::string_view folder, const BackupName& name, std::string_view suffix) {
+    return fmt::format("{}{:010}-{:020}-{:020}-{:020}.{}", folder, name.generation, name.serial,
+                       name.time.value(), name.writer, suffix);
+}
+
 }  // namespace
+
+std::string point_key(const BackupName& name) { return named_key(kPointsFolder, name, "point"); }
+std::string hold_key(const BackupName& name) { return named_key(kPointsFolder, name, "held"); }
+std::string report_key(const BackupName& name) { return named_key(kReportsFolder, name, "report"); }
+std::string pack_key(const BackupName& name, std::string_view suffix) {
+    return named_key(kPacksFolder, name, suffix);
+}
+
+std::string_view key_suffix(std::string_view key) { return key.substr(key.rfind('.') + 1); }
+
+std::optional<BackupName> backup_name(std::string_view key) {
+    const std::string_view text = last_name_of(key);
+    const auto field = [text](size_t index) {
+        constexpr size_t kDigits = 20;
+        return number_at<uint64_t>(text, kVersionDigits + 1 + (index * (kDigits + 1)), kDigits);
+    };
+    const BackupName name{number_at<uint32_t>(text, 0, kVersionDigits), field(0),
+                          WallTime{static_cast<int64_t>(field(1))}, field(2)};
+    if (text != named_key("", name, key_suffix(text))) return std::nullopt;
+    return name;
+}
+
+std::optional<Uuid> topic_of_key(std::string_view key) {
+    const bool is_head_or_part = key.starts_with(kPartitionsFolder) && version_of(key);
+    if (is_head_or_part) key.remove_prefix(std::string_view(kPartitionsFolder).size());
+    const auto id = parse_uuid(is_head_or_part ? key.substr(0, key.find('/')) : key_suffix(key));
+    if (!id || !(is_head_or_part || key.starts_with(kPacksFolder))) return std::nullopt;
+    return *id;
+}
 
 std::string owner_key(const StoreOwner& owner) {
     return fmt::format("{}{:010}-{}", kOwnerFolder, owner.generation, to_string(owner.id));
@@ -43,12 +77,8 @@ std::optional<StoreOwner> newest_owner(const std::vector<ObjectInfo>& objects) {
     return newest;
 }
 
-std::string backup_folder(const Uuid& topic_id) {
-    return fmt::format("{}{}/", kPartitionsFolder, to_string(topic_id));
-}
-
 std::string backup_folder(const Uuid& topic_id, PartitionIndex index) {
-    return fmt::format("{}{}/", backup_folder(topic_id), index.value());
+    return fmt::format("{}{}/{}/", kPartitionsFolder, to_string(topic_id), index.value());
 }
 
 std::string head_key(std::string_view folder, const BackupVersion& version) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "remote/backup/log_copy.h"
 
+#include <algorithm>
 #include <map>
 
 #include "base/crc32c.h"
@@ -9,18 +10,40 @@
 
 namespace ottla::remote {
 
-bool may_have_missed_tombstones(const PartitionHead& copy, const CopiedLog& log, WallTime now) {
-    // The cleaner first saw such a tombstone after the copy was made. The factor allows for the clocks of two leaders.
-    return !log.is_known_intact &&
-           now.value() - copy.written.value() >= log.delete_retention_ms / 2;
+size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes) {
+    constexpr size_t kFanout = 4;
+    size_t kept = extents.size();
+    uint64_t behind = 0;
+    for (size_t i = extents.size(); i-- > 0 && extents[i].size < large_bytes;) {
+        if (extents.size() - i > kFanout && extents[i].size * kFanout <= behind) kept = i;
+        behind += extents[i].size;
+    }
+    return kept;
 }
 
-bool can_extend(const PartitionHead& copy, const CopiedLog& log, WallTime now) {
-    if (copy.kind != PartitionHead::Kind::batches || copy.end < log.start || copy.end > log.end)
-        return false;
-    if (copy.end == log.start) return copy.content_bytes() == 0;
-    return copy.last_epoch == log.epoch_at_copy_end && copy.content_bytes() <= 2 * log.bytes &&
-           !may_have_missed_tombstones(copy, log, now);
+void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now) {
+    constexpr size_t kSpareExtents = 64;
+    std::vector<Extent>& extents = copy.extents;
+    CHECK(log.is_known_intact.size() == extents.size() + 1, "the log was compared with this copy");
+    // The cleaner first saw a tombstone behind that end after `written`. The factor allows for the clocks of two leaders.
+    const auto has_tombstones = [&](size_t index, WallTime written) {
+        return log.is_known_intact[index] ||
+               now.value() - written.value() < log.delete_retention_ms / 2;
+    };
+    const uint64_t bytes = copy.content_bytes();
+    const bool can_extend =
+        copy.end > log.start && copy.end <= log.end && copy.last_epoch == log.epoch_at_copy_end &&
+        bytes <= 2 * log.bytes &&
+        extents.size() <= kSpareExtents + (kSpareExtents * bytes / large_bytes) &&
+        has_tombstones(extents.size(), copy.written);
+    size_t kept = can_extend ? extents.size() : 0;
+    if (can_extend && copy.end < log.end) kept = unmerged_extents(extents, large_bytes);
+    while (kept > 0 && kept < extents.size() &&
+           !has_tombstones(kept - 1, extents[kept - 1].written))
+        ++kept;
+    if (can_extend && kept == extents.size()) return;
+    extents.resize(kept);
+    copy.end = extents.empty() ? log.start : std::max(extents.back().end, log.start);
 }
 
 Result<Buffer> committed_batches(const Buffer& batches,

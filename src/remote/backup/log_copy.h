@@ -17,13 +17,16 @@ struct CopiedLog {
     Offset end;
     uint64_t bytes = 0;
     LeaderEpoch epoch_at_copy_end = kNoLeaderEpoch;  ///< of the copy's last offset
-    /// The replica knows that it has purged no tombstone behind the copy's end.
-    bool is_known_intact = false;
+    /// Whether the replica knows that it has purged no tombstone behind each extent, and last behind the copy.
+    std::vector<bool> is_known_intact;
     int64_t delete_retention_ms = 0;
 };
 
-bool may_have_missed_tombstones(const PartitionHead& copy, const CopiedLog& log, WallTime now);
-bool can_extend(const PartitionHead& copy, const CopiedLog& log, WallTime now);
+/// How many extents stay when the small ones at the end are written again as one. That keeps their number
+/// logarithmic, and writes each byte a few times.
+size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes);
+/// Cuts the copy back to where it continues, which may be the log start.
+void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now);
 
 /// The committed data of a read_committed read, as batches without a producer. So a copy needs no markers, which
 /// compaction may remove before they are copied. Errors: corrupt.

@@ -5,42 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "base/numbers.h"
-#include "base/uuid.h"
 #include "remote/backup/layout.h"
 #include "remote/format/segment_objects.h"
 
 namespace ottla::remote {
-
-namespace {
-
-constexpr size_t kUuidLength = 22;
-constexpr size_t kOffsetDigits = 20;
-
-struct SegmentIds {
-    Uuid topic;
-    Uuid segment;
-};
-
-/// The inverse of keys_of.
-std::optional<SegmentIds> parse_segment_key(std::string_view key) {
-    const size_t first = key.find('/');
-    const size_t last = key.rfind('/');
-    if (first == last || first <= kUuidLength || key.size() - last < kOffsetDigits + kUuidLength)
-        return std::nullopt;
-    const RemotePartition partition{
-        std::string(key.substr(0, first - kUuidLength - 1)),
-        parse_uuid(key.substr(first - kUuidLength, kUuidLength)).value_or(Uuid()),
-        PartitionIndex{whole_number<int32_t>(key.substr(first + 1, last - first - 1)).value_or(0)}};
-    RemoteSegment segment;
-    segment.start = Offset{whole_number<int64_t>(key.substr(last + 1, kOffsetDigits)).value_or(0)};
-    segment.id = parse_uuid(key.substr(last + kOffsetDigits + 2, kUuidLength)).value_or(Uuid());
-    const SegmentKeys keys = keys_of(partition, segment);
-    if (key != keys.log && key != keys.indexes && key != keys.manifest) return std::nullopt;
-    return SegmentIds{partition.topic_id, segment.id};
-}
-
-}  // namespace
 
 void OrphanFinder::apply(const MetadataEvent& event) {
     topics_with_events_.insert(event.partition.topic_id);
@@ -62,17 +30,16 @@ OrphanFinder::Verdict OrphanFinder::judge(std::string_view key) const {
     if (is_temporary) key.remove_suffix(kTemporarySuffixLength);
     if (key.starts_with(".ottla/") && is_temporary) return Verdict::orphan;
     if (key.starts_with(kPartitionsFolder)) {
-        const auto topic =
-            parse_uuid(key.substr(std::string_view(kPartitionsFolder).size(), kUuidLength));
-        return topic && version_of(key) && !topics_.contains(*topic) ? Verdict::unknown_topic
-                                                                     : Verdict::keep;
+        const auto topic = topic_of_key(key);
+        return topic && !topics_.contains(*topic) ? Verdict::unknown_topic : Verdict::keep;
     }
     const auto ids = parse_segment_key(key);
     if (!ids) return Verdict::keep;
-    if (const auto found = segments_.find(ids->segment); found != segments_.end())
+    if (const auto found = segments_.find(ids->id); found != segments_.end())
         return is_temporary && found->second != SegmentState::copy_started ? Verdict::orphan
                                                                            : Verdict::keep;
-    return topics_.contains(ids->topic) || topics_with_events_.contains(ids->topic)
+    return topics_.contains(ids->partition.topic_id) ||
+                   topics_with_events_.contains(ids->partition.topic_id)
                ? Verdict::orphan
                : Verdict::unknown_topic;
 }

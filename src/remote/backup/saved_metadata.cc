@@ -3,9 +3,10 @@
 
 #include <variant>
 
+#include "base/numbers.h"
 #include "base/settings/balancer.h"
+#include "base/settings/object_store.h"
 #include "metadata/trash.h"
-#include "ottla/settings.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
 
@@ -41,6 +42,43 @@ protocol::PartitionRecord without_replica_state(const protocol::PartitionRecord&
 }
 
 }  // namespace
+
+bool is_rehearsal(const metadata::MetadataImage& image) {
+    return image.config(metadata::ResourceType::topic, kBackupResource).contains(kRehearsalKey);
+}
+
+metadata::ConfigValues retention_settings(const Settings& settings) {
+    metadata::ConfigValues values;
+    const auto save = [&](std::string_view name) {
+        values.emplace(broker_synonyms(name).front(), settings.topic_default(name).value_or(""));
+    };
+    for (const char* const name : {"cleanup.policy", "retention.bytes", "retention.ms"}) save(name);
+    for (const char* const name : {"delete.retention.ms", "local.retention.bytes",
+                                   "local.retention.ms", "min.compaction.lag.ms"}) {
+        if (settings.topic_default_source(name)) save(name);
+    }
+    if (settings.is_set(setting::kOttlaBackupRetentionMs))
+        values.emplace(setting::kOttlaBackupRetentionMs.name,
+                       std::to_string(settings.number(setting::kOttlaBackupRetentionMs)));
+    return values;
+}
+
+metadata::ConfigValues longest_retention(
+    const std::map<BrokerId, metadata::ConfigValues>& brokers) {
+    const auto length = [](const std::string& value) -> uint64_t {
+        // A negative number means no limit.
+        if (const auto number = whole_number<int64_t>(value)) return static_cast<uint64_t>(*number);
+        return value.contains("delete") ? 0 : 1;
+    };
+    metadata::ConfigValues longest;
+    for (const auto& [broker, values] : brokers) {
+        for (const auto& [name, value] : values) {
+            std::string& known = longest.emplace(name, value).first->second;
+            if (length(value) > length(known)) known = value;
+        }
+    }
+    return longest;
+}
 
 SavedMetadata save_metadata(const metadata::MetadataImage& image) {
     protocol::Writer records;

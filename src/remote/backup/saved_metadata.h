@@ -4,11 +4,25 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 
 #include "metadata/delta.h"
 #include "ottla/buffer.h"
+#include "ottla/settings.h"
 
 namespace ottla::remote {
+
+/// This topic resource has the key `rehearsal` in a cluster that must never write to its store.
+inline constexpr std::string_view kBackupResource = "#backup";
+inline constexpr std::string_view kRehearsalKey = "rehearsal";
+bool is_rehearsal(const metadata::MetadataImage& image);
+
+/// The broker settings in effect that decide how long records are kept. They may come from a file that is lost
+/// with the disks.
+metadata::ConfigValues retention_settings(const Settings& settings);
+/// Where brokers differ, the value that keeps more.
+metadata::ConfigValues longest_retention(const std::map<BrokerId, metadata::ConfigValues>& brokers);
 
 struct SavedMetadata {
     Buffer records;

@@ -7,8 +7,10 @@
 #include <optional>
 
 #include "base/base64.h"
+#include "base/crc32c.h"
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/numbers.h"
 #include "base/uuid.h"
 #include "protocol/wire.h"
 #include "records/codec.h"
@@ -35,8 +37,22 @@ constexpr IndexField kIndexFields[] = {
     {"transaction", &IndexFiles::transactions, &Manifest::transactions},
 };
 
+struct KeyStem {
+    std::string recorded_prefix;
+    std::string key;
+};
+
+SegmentKeys with_suffixes(const std::string& stem) {
+    return {stem + ".log", stem + ".indexes", stem + ".rsm-manifest"};
+}
+
 /// The plugin can record the prefix and the key that it used, as tagged fields.
-std::string with_custom_fields(const std::string& computed, const RemoteSegment& segment) {
+KeyStem stem_of(const RemotePartition& partition, const RemoteSegment& segment) {
+    const std::string computed =
+        fmt::format("{}-{}/{}/{:020}-{}", segment.topic.empty() ? partition.topic : segment.topic,
+                    to_string(partition.topic_id), partition.index.value(), segment.start.value(),
+                    to_string(segment.id));
+    if (segment.custom_metadata.empty()) return {"", computed};
     protocol::Reader in{as_bytes(segment.custom_metadata)};
     std::string prefix;
     std::string key = computed;
@@ -52,7 +68,9 @@ std::string with_custom_fields(const std::string& computed, const RemoteSegment&
         }
     }
     // A record must not be able to name, and later delete, an unrelated object.
-    return in.finished() && key.ends_with(to_string(segment.id)) ? prefix + key : computed;
+    const bool is_valid = in.finished() && key.ends_with(to_string(segment.id)) &&
+                          !key.starts_with('/') && !key.contains("../");
+    return is_valid ? KeyStem{prefix, key} : KeyStem{"", computed};
 }
 
 std::unexpected<Error> invalid_manifest(std::string_view field) {
@@ -132,12 +150,34 @@ void write_segment_metadata(JsonWriter& out,
 }  // namespace
 
 SegmentKeys keys_of(const RemotePartition& partition, const RemoteSegment& segment) {
-    const std::string& topic = segment.topic.empty() ? partition.topic : segment.topic;
-    std::string stem =
-        fmt::format("{}-{}/{}/{:020}-{}", topic, to_string(partition.topic_id),
-                    partition.index.value(), segment.start.value(), to_string(segment.id));
-    if (!segment.custom_metadata.empty()) stem = with_custom_fields(stem, segment);
-    return {stem + ".log", stem + ".indexes", stem + ".rsm-manifest"};
+    return with_suffixes(stem_of(partition, segment).key);
+}
+
+std::optional<SegmentKeys> recorded_keys_of(const RemotePartition& partition,
+                                            const RemoteSegment& segment) {
+    const KeyStem stem = stem_of(partition, segment);
+    if (stem.recorded_prefix.empty()) return std::nullopt;
+    return with_suffixes(stem.recorded_prefix + stem.key);
+}
+
+std::optional<SegmentName> parse_segment_key(std::string_view key) {
+    constexpr size_t kUuidLength = 22;
+    constexpr size_t kOffsetDigits = 20;
+    const size_t first = key.find('/');
+    const size_t last = key.rfind('/');
+    if (first == last || first <= kUuidLength || key.size() - last < kOffsetDigits + kUuidLength)
+        return std::nullopt;
+    const RemotePartition partition{
+        std::string(key.substr(0, first - kUuidLength - 1)),
+        parse_uuid(key.substr(first - kUuidLength, kUuidLength)).value_or(Uuid()),
+        PartitionIndex{whole_number<int32_t>(key.substr(first + 1, last - first - 1)).value_or(0)}};
+    RemoteSegment segment;
+    segment.start = Offset{whole_number<int64_t>(key.substr(last + 1, kOffsetDigits)).value_or(0)};
+    segment.id = parse_uuid(key.substr(last + kOffsetDigits + 2, kUuidLength)).value_or(Uuid());
+    const SegmentKeys keys = keys_of(partition, segment);
+    if (key != keys.log && key != keys.indexes && key != keys.manifest) return std::nullopt;
+    if (partition.index.value() < 0 || segment.start < Offset{0}) return std::nullopt;
+    return SegmentName{partition, segment.start, segment.id};
 }
 
 Result<Manifest> parse_manifest(std::string_view json) {
@@ -173,6 +213,44 @@ Result<Manifest> parse_manifest(std::string_view json) {
         total += part.size;
     }
     return manifest;
+}
+
+Result<RemoteSegment> segment_of_manifest(const SegmentName& name, std::string_view json) {
+    TRY(const Manifest manifest, parse_manifest(json));
+    const auto root = Json::parse(json);
+    const Json* const fields = root->find("remoteLogSegmentMetadata");
+    const int64_t last = fields == nullptr ? -1 : fields->integer("endOffset").value_or(-1);
+    if (last < name.start.value() || last == INT64_MAX) return invalid_manifest("endOffset");
+    RemoteSegment segment;
+    segment.id = name.id;
+    segment.topic = name.partition.topic;
+    segment.start = name.start;
+    segment.end = Offset{last + 1};
+    segment.max_timestamp = WallTime{fields->integer("maxTimestampMs").value_or(-1)};
+    segment.event_time = WallTime{fields->integer("eventTimestampMs").value_or(-1)};
+    segment.size = manifest.log_size;
+    segment.state = SegmentState::copy_finished;
+    segment.is_txn_index_empty = manifest.transactions.size == 0;
+    return segment;
+}
+
+Buffer encode_aborted_producers(const std::vector<ProducerId>& producers) {
+    protocol::Writer out;
+    out.array_size(producers.size(), protocol::Lengths::classic);
+    for (const ProducerId producer : producers) out.int64(producer.value());
+    Chain all = out.finish();
+    out.uint32(crc32c(0, all.flatten().span()));
+    all.append(out.finish());
+    return all.flatten();
+}
+
+std::optional<std::vector<ProducerId>> decode_aborted_producers(const Buffer& bytes) {
+    protocol::Reader in{bytes};
+    std::vector<ProducerId> producers;
+    for (size_t left = in.array_size(protocol::Lengths::classic); left > 0 && in.ok(); --left)
+        producers.emplace_back(in.int64());
+    if (encode_aborted_producers(producers) != bytes) return std::nullopt;
+    return producers;
 }
 
 SegmentObjects encode_objects(const RemotePartition& partition,

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +23,20 @@ struct SegmentKeys {
     std::string manifest;
 };
 
+/// Below the configured prefix, whatever the segment's metadata says: the store may be a copy.
 SegmentKeys keys_of(const RemotePartition& partition, const RemoteSegment& segment);
+/// Below the prefix that the plugin has recorded, if any. Only for reading what `keys_of` does not find.
+std::optional<SegmentKeys> recorded_keys_of(const RemotePartition& partition,
+                                            const RemoteSegment& segment);
+
+struct SegmentName {
+    RemotePartition partition;
+    Offset start;
+    Uuid id;
+};
+
+/// The inverse of `keys_of`.
+std::optional<SegmentName> parse_segment_key(std::string_view key);
 
 /// The content of Kafka's files. The producer snapshot and the epochs are those at the segment's end.
 struct IndexFiles {
@@ -55,6 +69,14 @@ inline constexpr size_t kMaxManifestBytes = 1U << 20U;
 
 /// Errors: corrupt, or unsupported_version for what is not served, such as encryption.
 Result<Manifest> parse_manifest(std::string_view json);
+
+/// The metadata of a segment that no list has, without its leader epochs. Errors as above.
+Result<RemoteSegment> segment_of_manifest(const SegmentName& name, std::string_view json);
+
+/// Where transactions are open at a segment's end, `.indexes` has this behind its parts: the
+/// producers of those that were aborted later.
+Buffer encode_aborted_producers(const std::vector<ProducerId>& producers);
+std::optional<std::vector<ProducerId>> decode_aborted_producers(const Buffer& bytes);
 
 struct SegmentObjects {
     Buffer indexes;

@@ -50,6 +50,11 @@ Task<Result<std::vector<SegmentFacts>>> list_segments(Log& log) {
     co_return co_await list_segments(log.instance());
 }
 
+std::optional<WallTime> first_active_timestamp(Log& log) {
+    const auto first = log.instance().state().segments().all().back()->extent().first_timestamp;
+    return first >= WallTime{0} ? first : std::nullopt;
+}
+
 Status roll_for_retention(Log& log) {
     if (log.instance().shape().free() == 0) return segments_changed(log.instance().state());
     return log.roll();

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "storage/log/log.h"
@@ -17,6 +18,9 @@ namespace ottla::storage {
 /// True of the log when the call returns.
 Task<Result<std::vector<SegmentFacts>>> list_segments(LogInstance& log);
 Task<Result<std::vector<SegmentFacts>>> list_segments(Log& log);
+
+/// Of the first batch in the active segment, if it has one.
+std::optional<WallTime> first_active_timestamp(Log& log);
 
 /// Log::roll, unless a truncation is rebuilding the producers, of which a roll writes a snapshot.
 Status roll_for_retention(Log& log);

@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include "base/uuid.h"
+#include "metadata/delta.h"
 #include "records/control.h"
 #include "remote/backup/log_copy.h"
-#include "remote/backup/partition_folder.h"
-#include "tests/sim/machine.h"
-#include "tests/sim/sim_object_store.h"
+#include "remote/backup/point_history.h"
+#include "remote/backup/point_merge.h"
+#include "remote/backup/saved_metadata.h"
 
 namespace ottla::remote {
 namespace {
 
 TEST(LogCopy, IsMadeAnewWhenItCannotBeExtendedSafely) {
-    const PartitionHead copy{.kind = PartitionHead::Kind::batches,
-                             .written = WallTime{0},
+    const auto extends = [](int64_t now, void (*change)(CopiedLog&)) {
+        PartitionBackup copy{.written = WallTime{0},
                              .end = Offset{10},
                              .last_epoch = LeaderEpoch{2},
-                             .parts = {{{}, 1000}}};
-    const auto extends = [&copy](int64_t now, void (*change)(CopiedLog&)) {
-        CopiedLog log{Offset{0}, Offset{20}, 1000, LeaderEpoch{2}, false, 5000};
+                             .extents = {{.size = 1000}}};
+        CopiedLog log{Offset{0}, Offset{20}, 1000, LeaderEpoch{2}, {false, false}, 5000};
         change(log);
-        return can_extend(copy, log, WallTime{now});
+        rewind_copy(copy, log, 1000, WallTime{now});
+        EXPECT_EQ(copy.end, copy.extents.empty() ? log.start : Offset{10});
+        return !copy.extents.empty();
     };
     EXPECT_TRUE(extends(1, [](CopiedLog&) {}));
     EXPECT_FALSE(extends(5000, [](CopiedLog&) {})) << "a tombstone may have come and gone";
-    EXPECT_TRUE(extends(5000, [](CopiedLog& log) { log.is_known_intact = true; }));
+    EXPECT_TRUE(extends(5000, [](CopiedLog& log) { log.is_known_intact[1] = true; }));
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.epoch_at_copy_end = LeaderEpoch{3}; }));
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.end = Offset{9}; }));
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.start = Offset{11}; }));
@@ -54,72 +55,125 @@ TEST(LogCopy, HasOnlyCommittedBatchesAndNoProducers) {
     EXPECT_EQ(offsets, (std::vector<int64_t>{0, 4}));
 }
 
-TEST(SegmentList, KeepsItsInnerPartsWhenItsEndsChange) {
-    std::vector<RemoteSegment> segments(3000);
-    for (int64_t i = 0; RemoteSegment & segment : segments) {
-        segment.id = make_uuid(content_hash(Buffer::copy_of(std::to_string(i))), 1);
-        segment.start = Offset{i};
-        segment.end = Offset{++i};
-        segment.epochs = {{LeaderEpoch{0}, segment.start}};
+TEST(LogCopy, HasFewExtentsAndWritesEachByteAFewTimes) {
+    PartitionBackup copy;
+    int64_t written = 0;
+    constexpr int64_t kBytes = 3'000'000;
+    for (Offset end{1000}; end <= Offset{kBytes}; end = end + 1000) {
+        rewind_copy(
+            copy,
+            {Offset{0}, end, kBytes, kNoLeaderEpoch, std::vector(copy.extents.size() + 1, true), 0},
+            1U << 20U, WallTime{0});
+        written += end - copy.end;
+        copy.extents.push_back({.size = static_cast<uint32_t>(end - copy.end), .end = end});
+        copy.end = end;
+        ASSERT_LT(copy.extents.size(), 25U);
     }
-    const std::vector<Buffer> before = encode_segment_list(segments);
-    std::vector<RemoteSegment> decoded;
-    for (const Buffer& piece : before) ASSERT_TRUE(decode_segment_list(piece, decoded));
-    EXPECT_TRUE(decoded == segments);
-    const std::vector<Buffer> after =
-        encode_segment_list({segments.begin() + 1, segments.end() - 1});
-    ASSERT_GT(after.size(), 4U);
-    EXPECT_TRUE(
-        std::equal(before.begin() + 1, before.end() - 1, after.begin() + 1, after.end() - 1));
+    EXPECT_LT(written, 6 * kBytes);
 }
 
-/// A leader whose heads list a moving window of parts.
-Task<Status> write_backup(BackupStore& store, BackupVersion version) {
-    PartitionFolder folder(store, "p/", version);
-    CO_TRY_STATUS(co_await folder.open());
-    PartitionHead head;
-    for (uint64_t i = 0; i < 3; ++i) {
-        CO_TRY(head.parts.emplace_back(),
-               co_await folder.write_part(Buffer::copy_of(std::to_string(version.serial + i))));
-    }
-    CO_TRY_STATUS(co_await folder.write_head(head));
-    co_return co_await folder.remove_unused();
+TEST(LogCopy, MergesNoExtentWhoseTombstonesMayBeGone) {
+    PartitionBackup copy{.end = Offset{7}, .extents = {{.size = 1000, .end = Offset{1}}}};
+    for (int64_t end = 2; end <= 7; ++end) copy.extents.push_back({.size = 1, .end = Offset{end}});
+    const std::vector is_intact{false, false, false, true, true, true, true, true};
+    rewind_copy(copy, {Offset{0}, Offset{9}, 1000, kNoLeaderEpoch, is_intact, 0}, 1000,
+                WallTime{1});
+    EXPECT_EQ(copy.end, Offset{4});
 }
 
-Task<> lead_backup(BackupStore& store, uint32_t epoch, std::string& acknowledged) {
-    (void)co_await store.runtime().sleep_for(std::chrono::seconds(20 * epoch));
-    for (uint64_t serial = 0; serial < 30; ++serial) {
-        const Status written = co_await write_backup(store, {0, epoch, serial});
-        if (written) acknowledged = std::max(acknowledged, head_key("p/", {0, epoch, serial}));
+class PointHistoryTest : public testing::Test {
+public:
+    static constexpr int64_t kHour = 3'600'000;
+
+    /// Each point names its own pack.
+    BackupName add(int64_t time, int64_t retention_ms) {
+        RestorePoint point{.name = {0, ++serial, WallTime{time}, 0}};
+        point.metadata.key = pack_key(point.name, "metadata");
+        history.add(point);
+        list.points[point.name] = 1;
+        if (are_damaged) missing.insert(point.metadata.key);
+        for (const BackupName& name : history.expired(list, missing, retention_ms, WallTime{time}))
+            list.points.erase(name);
+        history.keep_only(list);
+        return point.name;
+    }
+
+    PointHistory history;
+    PointList list;
+    std::set<std::string> missing;
+    bool are_damaged = false;
+    uint64_t serial = 0;
+};
+
+TEST_F(PointHistoryTest, ThinsPointsOutAndCoversTheWholeRetention) {
+    constexpr int64_t kNow = 48 * kHour;
+    for (int64_t time = 0; time <= kNow; time += 30'000) add(time, 24 * kHour);
+    EXPECT_LT(list.points.size(), 200U);
+    int64_t before = list.points.begin()->first.time.value();
+    EXPECT_TRUE(20 * kHour < before && before <= 24 * kHour) << before;
+    for (const auto& [name, size] : list.points) {
+        EXPECT_LE(name.time.value() - before, 30'000 + ((kNow - before) / 8));
+        before = name.time.value();
     }
 }
 
-TEST(PartitionFolder, TheNewestHeadIsAlwaysCompleteDespiteDeposedLeadersAndLateRequests) {
-    for (uint64_t seed = 0; seed < 20; ++seed) {
-        sim::World world(seed);
-        sim::Process& process = world.add_machine("m").add_process("p", 1);
-        process.start();
-        sim::SimBucket bucket(world);
-        bucket.faults = {.slow = 50'000, .refused = 50'000, .lost = 50'000};
-        sim::SimObjectStore objects(bucket, process.runtime(0), "m");
-        BackupStore store(process.runtime(0), objects, 1);
-        std::string acknowledged;
-        for (uint32_t epoch = 0; epoch < 3; ++epoch)
-            process.runtime(0).spawn(lead_backup(store, epoch, acknowledged));
-        while (world.step()) {
-            std::string newest;
-            for (const auto& [key, object] : bucket.objects)
-                newest = key.ends_with(".head") ? key : newest;
-            EXPECT_GE(newest, acknowledged) << "seed " << seed;
-            if (newest.empty()) continue;
-            const PartitionHead head =
-                decode_partition_head(bucket.objects.at(newest).bytes).value();
-            for (const BackupPart& part : head.parts)
-                EXPECT_TRUE(bucket.objects.contains(part_key("p/", part.version)))
-                    << "seed " << seed;
-        }
-        EXPECT_EQ(version_of(acknowledged).value().leader_epoch, 2U);
+TEST_F(PointHistoryTest, KeepsHeldPointsAndTheNewestWholeOne) {
+    const BackupName held = add(0, 0);
+    list.held.insert(held);
+    const BackupName expired = add(kHour, 0);
+    const BackupName whole = add(2 * kHour, 0);
+    are_damaged = true;
+    for (int64_t hour = 3; hour < 9; ++hour) add(hour * kHour, 0);
+    for (const BackupName& name : {held, expired, whole}) {
+        EXPECT_EQ(list.points.contains(name), name != expired);
+        EXPECT_EQ(history.names(pack_key(name, "metadata")), name != expired);
     }
+}
+
+TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {
+    const PartitionId id{Uuid{{1}}, PartitionIndex{0}};
+    const metadata::MetadataImage empty;
+    metadata::MetadataDelta delta(empty);
+    ASSERT_TRUE(delta.replay(protocol::TopicRecord{"t", id.first}));
+    ASSERT_TRUE(delta.replay(protocol::PartitionRecord{.partition_id = 0,
+                                                       .topic_id = id.first,
+                                                       .replicas = {1, 2},
+                                                       .isr = {1},
+                                                       .leader = 1,
+                                                       .leader_epoch = 5}));
+    RestorePoint point;
+    int64_t revision = 0;
+    const auto merge = [&](int32_t broker, int32_t epoch, int64_t end, int64_t history) {
+        const PartitionBackup backup{.kind = PartitionBackup::Kind::batches,
+                                     .leader_epoch = LeaderEpoch{epoch},
+                                     .revision = ++revision,
+                                     .history_start = WallTime{history},
+                                     .end = Offset{end}};
+        const BackupReport report{
+            .broker = BrokerId{broker},
+            .partitions = {{id, std::make_shared<const PartitionBackup>(backup)}}};
+        const auto loss = merge_reports(point, delta.after(),
+                                        {{0, decode_report(encode_report(report)).value()}});
+        return std::pair(point.find(id)->end.value(), loss.has_value());
+    };
+    EXPECT_EQ(merge(2, 4, 100, 0), std::pair(100L, false));
+    EXPECT_EQ(merge(1, 5, 90, 0), std::pair(100L, false)) << "it has yet to see the last report";
+    EXPECT_EQ(merge(2, 4, 50, 7), std::pair(100L, false)) << "a deposed leader";
+    EXPECT_EQ(merge(1, 5, 90, 7), std::pair(90L, true));
+    EXPECT_EQ(merge(2, 4, 200, 0), std::pair(90L, false)) << "a late report of the lost history";
+    EXPECT_TRUE(find_lost_metadata(empty, point, {}));
+}
+
+TEST(SavedRetention, IsThatOfTheBrokerWhichKeepsMore) {
+    Settings forever;
+    Settings small;
+    ASSERT_TRUE(forever.set("log.retention.hours", "-1", Settings::Source::file));
+    ASSERT_TRUE(small.set("log.retention.bytes", "5", Settings::Source::file));
+    EXPECT_EQ(longest_retention({{BrokerId{1}, retention_settings(small)},
+                                 {BrokerId{2}, retention_settings(forever)}}),
+              (metadata::ConfigValues{{"log.cleanup.policy", "delete"},
+                                      {"log.retention.bytes", "-1"},
+                                      {"log.retention.ms", "-1"}}));
 }
 
 }  // namespace

@@ -37,10 +37,12 @@ TEST_F(SegmentObjectsTest, KeysFollowTheCustomFieldsButNameNoOtherSegment) {
         "a-b-CCCCCCCCCCCCCCCCCCCCCA/7/00000000000000000010-BBBBBBBBBBBBBBBBBBBBBA.log";
     EXPECT_EQ(keys_of(partition, segment).log, key);
     segment.custom_metadata = "\1\1\5\5old/";
-    EXPECT_EQ(keys_of(partition, segment).log, "/old/" + key);
+    EXPECT_EQ(keys_of(partition, segment).log, key) << "nothing is deleted under another prefix";
+    EXPECT_EQ(recorded_keys_of(partition, segment)->log, "/old/" + key);
     segment.custom_metadata = "\1\2\31\31x/BBBBBBBBBBBBBBBBBBBBBA";
     EXPECT_EQ(keys_of(partition, segment).manifest, "x/BBBBBBBBBBBBBBBBBBBBBA.rsm-manifest");
-    for (const char* const ignored : {"\1\2\6\6other", "of another plugin"}) {
+    for (const char* const ignored :
+         {"\1\2\6\6other", "\1\2\31\31/xBBBBBBBBBBBBBBBBBBBBBA", "of another plugin"}) {
         segment.custom_metadata = ignored;
         EXPECT_EQ(keys_of(partition, segment).log, key);
     }

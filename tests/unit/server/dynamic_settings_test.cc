@@ -135,6 +135,8 @@ constexpr std::string_view kObeyedElsewhere[] = {
     "log.remote.copy.lag.ms",
     "ottla.backup.compacted.enable",
     "ottla.backup.interval.ms",
+    "ottla.backup.retention.ms",
+    "ottla.remote.retention.paused",
     "remote.fetch.max.wait.ms",
     "remote.list.offsets.request.timeout.ms",
     "remote.log.manager.copier.thread.pool.size",

@@ -37,7 +37,8 @@ RemoteSource::RemoteSource(const TieringContext& context,
       context_(context),
       index_memory_(index_memory),
       segment_(std::move(segment)),
-      keys_(remote::keys_of(partition, segment_)) {
+      keys_(remote::keys_of(partition, segment_)),
+      recorded_keys_(remote::recorded_keys_of(partition, segment_)) {
     indexes().drop();
     for (const storage::EpochStart& entry : segment_.epochs)
         epochs_.assign(entry.epoch, entry.start);
@@ -67,8 +68,13 @@ Task<Result<std::shared_ptr<const remote::Manifest>>> RemoteSource::manifest() {
     constexpr int64_t kCharge = 16 * 1024;
     const ObjectRange all{0, remote::kMaxManifestBytes};
     CO_TRY_STATUS(co_await index_memory_.take(kCharge));
-    const Result<Buffer> text =
+    Result<Buffer> text =
         co_await context_.store.get(keys_.manifest, all, store_deadline(context_.runtime, 0));
+    if (!text && text.error().code == ErrorCode::not_found && recorded_keys_) {
+        text = co_await context_.store.get(recorded_keys_->manifest, all,
+                                           store_deadline(context_.runtime, 0));
+        if (text) keys_ = *recorded_keys_;
+    }
     index_memory_.give_back(kCharge);
     if (!text) co_return std::unexpected(text.error());
     Result<remote::Manifest> parsed = remote::parse_manifest(text->text());

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "features/tiering/context.h"
@@ -49,7 +50,8 @@ private:
     const TieringContext& context_;
     Budget& index_memory_;
     const RemoteSegment segment_;
-    const remote::SegmentKeys keys_;
+    remote::SegmentKeys keys_;
+    const std::optional<remote::SegmentKeys> recorded_keys_;
     storage::LeaderEpochs epochs_;
     std::shared_ptr<const remote::Manifest> manifest_;
 };

@@ -95,10 +95,11 @@ LocalRetention decide_local_retention(const ReplicaState& replica) {
         if (segment.base <= std::min(due.log_start, uploaded))
             decision.local_start = std::max(decision.local_start, segment.base);
     }
-    // An idle partition rolls too, so that segment.ms bounds what a restore from the store loses.
+    // An idle partition rolls too, since a restore from the store loses the active segment.
     const SegmentFacts& active = segments.back();
     const bool is_idle =
-        active.bytes > 0 && has_age(active.largest_timestamp, local.now, replica.config.segment_ms);
+        active.bytes > 0 && has_age(replica.active_since.value_or(active.largest_timestamp),
+                                    local.now, replica.config.segment_ms);
     decision.roll = (due.roll || is_idle) && active.base <= uploaded;
     return decision;
 }
@@ -170,6 +171,7 @@ std::vector<RemoteSegment> segments_to_delete(const ReplicaState& replica, size_
     std::vector<RemoteSegment> obsolete;
     for (const auto& [key, segment] : replica.remote.segments()) {
         if (obsolete.size() == max_count) break;
+        if (replica.remote.is_kept(segment, replica.kept)) continue;
         if (is_obsolete(segment) && segment.epochs.back().epoch <= replica.leader_epoch)
             obsolete.push_back(segment);
     }

@@ -28,6 +28,9 @@ struct ReplicaState {
     Offset last_stable;
     LeaderEpoch leader_epoch;
     TestFaults faults{};
+    remote::KeptSegments kept{};
+    /// Of the first batch in the active segment.
+    std::optional<WallTime> active_since{};
 
     [[nodiscard]] Lineage lineage() const { return {epochs, log.log_end}; }
 };

@@ -43,11 +43,14 @@ void RemoteLog::apply(remote::MetadataEvent event) {
     if (update.state == SegmentState::delete_finished) {
         if (segment.state != SegmentState::delete_started) return;
         segments_.erase(key);
+        retired_.erase(update.id);
         ends_.erase(end);
         return;
     }
-    if (segment.state == SegmentState::copy_finished)
+    if (segment.state == SegmentState::copy_finished) {
         deleted_end_ = std::max(deleted_end_, segment.end);
+        retired_.insert(segment.id);
+    }
     segment.state = update.state;
     segment.event_time = update.event_time;
     if (!update.custom_metadata.empty())

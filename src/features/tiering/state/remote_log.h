@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "remote/backup/kept_segments.h"
 #include "remote/format/metadata_events.h"
 
 namespace ottla::tiering {
@@ -45,6 +46,12 @@ public:
     /// The largest end of a finished segment whose deletion has begun.
     [[nodiscard]] Offset deleted_end() const { return deleted_end_; }
 
+    /// Its deletion has started, but has to wait for the backup.
+    [[nodiscard]] bool is_kept(const RemoteSegment& segment,
+                               const remote::KeptSegments& kept) const {
+        return kept.contains(segment, retired_.contains(segment.id));
+    }
+
     /// A finished segment with `offset` that lies wholly in the lineage. Only such a one replaces local records.
     [[nodiscard]] const RemoteSegment* covering(Offset offset, const Lineage& lineage) const;
     /// The first offset from `from` on that none of those has, or one that is at least `limit`.
@@ -61,6 +68,8 @@ private:
     std::map<Key, RemoteSegment> segments_;
     std::map<Uuid, Offset> ends_;
     std::set<Key> with_aborts_;
+    /// Finished segments whose deletion has started.
+    std::set<Uuid> retired_;
     Offset deleted_end_ = kNoOffset;
 };
 

@@ -84,9 +84,12 @@ Task<Status> DeletedTopics::remove_segments(PartitionKey key) {
         const RemoteLog& log = context_.metadata.of(key);
         const remote::RemotePartition partition{log.topic(), key.topic_id, key.index};
         std::vector<RemoteSegment> segments;
-        for (auto at = log.segments().begin();
-             at != log.segments().end() && segments.size() < StoreWriter::kMaxRemovalsPerCall; ++at)
-            segments.push_back(at->second);
+        const remote::KeptSegments kept = context_.guard->kept_segments(key);
+        for (const auto& [end, segment] : log.segments()) {
+            if (segments.size() == StoreWriter::kMaxRemovalsPerCall) break;
+            if (!log.is_kept(segment, kept)) segments.push_back(segment);
+        }
+        if (segments.empty()) co_return Status();
         const Status removed = co_await writer_.remove(partition, std::move(segments));
         context_.status.report(Operation::remove, label_of(partition), removed);
         CO_TRY_STATUS(removed);

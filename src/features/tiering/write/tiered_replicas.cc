@@ -12,6 +12,7 @@
 #include "base/settings/remote_storage.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "features/tiering/state/segment_id.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
 #include "storage/upkeep/segment_access.h"
@@ -25,7 +26,6 @@ replication::RemoteUsage TieredReplicas::usage(const PartitionKey& key) const {
 
 Task<> TieredReplicas::run() {
     constexpr Duration kMaxDelay = std::chrono::milliseconds(250);
-    context_.background.spawn(find_store());
     Instant next_round;
     while (!context_.background.is_stopped()) {
         const Settings& settings = context_.services.metadata.settings();
@@ -54,12 +54,42 @@ Task<> TieredReplicas::run() {
     }
 }
 
-Task<> TieredReplicas::find_store() {
-    while (!context_.background.is_stopped()) {
-        const Status owned = co_await writer_.check_owner();
-        has_found_store_ = owned.has_value();
-        if (has_found_store_) co_return;
-        (void)co_await context_.background.sleep_for(std::chrono::seconds(1));
+Task<> TieredReplicas::verify(PartitionKey key, Offset end, Entry& entry) {
+    entry.is_verifying = true;
+    (void)co_await verifications_.take(1);
+    const Status read = co_await read_copies(key, end, entry);
+    verifications_.give_back(1);
+    if (!read) (void)co_await context_.background.sleep_for(retry_delay(context_.runtime, 5));
+    entry.is_verifying = false;
+    due_[key] = Instant();
+}
+
+Task<Status> TieredReplicas::read_copies(PartitionKey key, Offset end, Entry& entry) {
+    CO_TRY_STATUS(co_await context_.guard->check_owner());
+    const LeaderEpoch epoch = entry.epoch;
+    while (true) {
+        CO_TRY(replication::Partition* const partition, context_.partition(key));
+        const Offset from = std::max(entry.verified_end, partition->log().local_log_start());
+        if (from >= end) co_return Status();
+        const RemoteSegment* const found =
+            context_.metadata.of(key).covering(from, lineage_of(partition->log()));
+        if (found == nullptr) co_return fail(ErrorCode::would_block);
+        const RemoteSegment segment = *found;
+        const remote::RemotePartition name = remote_name(*partition);
+        // Another writer may have compressed it.
+        const ObjectRange range{has_index_checksum(segment.id) ? std::max(segment.size, 1U) - 1 : 0,
+                                1};
+        const std::string object = remote::keys_of(name, segment).log;
+        auto byte = co_await context_.store.get(object, range, store_deadline(context_.runtime, 0));
+        if (const auto recorded = remote::recorded_keys_of(name, segment); !byte && recorded)
+            byte = co_await context_.store.get(recorded->log, range,
+                                               store_deadline(context_.runtime, 0));
+        if (byte && byte->empty() && segment.size > 0)
+            byte = fail(ErrorCode::io_error, object + " is too short");
+        context_.status.report(Operation::verify, label_of(name),
+                               byte ? Status() : std::unexpected(byte.error()));
+        if (!byte || entry.epoch != epoch) co_return fail(ErrorCode::would_block);
+        entry.verified_end = std::min(segment.end, end);
     }
 }
 
@@ -91,7 +121,8 @@ Task<> TieredReplicas::check(PartitionKey key, Entry& entry) {
     if (!context_.partition(key)) {
         set_usage(entry, {}, {});
         context_.metadata.mark_stale(key);
-        if (!entry.is_working) entries_.erase(key);
+        entry.verified_end = Offset{0};
+        if (!entry.is_working && !entry.is_verifying) entries_.erase(key);
     } else if (!applied) {
         due_[key] = context_.runtime.now() + retry_delay(context_.runtime, entry.failures);
     }
@@ -110,7 +141,9 @@ ReplicaState TieredReplicas::state_of(replication::Partition& partition,
         .local_start = log.local_log_start(),
         .last_stable = std::min(log.last_stable_offset(), committed),
         .leader_epoch = partition.leadership().epoch,
-        .faults = context_.services.node.faults};
+        .faults = context_.services.node.faults,
+        .kept = context_.guard->kept_segments(key_of(partition)),
+        .active_since = storage::first_active_timestamp(partition.log())};
 }
 
 Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {
@@ -123,7 +156,7 @@ Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {
     if (!is_unchanged(*partition)) {
         entry.epoch = partition->leadership().epoch;
         entry.is_tiered = partition->remote_tier() != nullptr;
-        entry.described.reset();
+        entry.verified_end = Offset{0};
         context_.metadata.mark_stale(key);
     }
     CO_TRY_STATUS(co_await context_.metadata.ensure_loaded(key));
@@ -142,8 +175,18 @@ Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {
         due_.emplace(key, Instant());
     }
     if (local.local_start <= log.local_log_start()) co_return Status();
-    if (!has_found_store_) co_return fail(ErrorCode::would_block);
-    CO_TRY_STATUS(co_await storage::delete_local_before(log, local.local_start));
+    if (context_.services.node.faults.planted("drop-before-copy-finished") ||
+        context_.services.node.faults.planted("trust-timed-out-upload"))
+        entry.verified_end = local.local_start;
+    if (entry.verified_end < local.local_start && !entry.is_verifying)
+        context_.background.spawn(verify(key, local.local_start, entry));
+    Offset start = log.local_log_start();
+    for (const storage::SegmentFacts& segment : segments) {
+        if (segment.base <= std::min(entry.verified_end, local.local_start))
+            start = std::max(start, segment.base);
+    }
+    if (start == log.local_log_start()) co_return Status();
+    CO_TRY_STATUS(co_await storage::delete_local_before(log, start));
     context_.witness(log);
     co_return Status();
 }
@@ -170,7 +213,7 @@ Status TieredReplicas::lead(replication::Partition& partition,
                              total.missing_end->value() - 1, total.missing_end->value())));
     }
     const ReplicaState replica = state_of(partition, segments);
-    const StoreWork work = work_of(replica, entry);
+    const StoreWork work = work_of(replica);
     set_usage(entry, total, work.copies);
     if (!entry.is_working && !work.empty())
         context_.background.spawn(work_on_store({name, entry.epoch, {}}, entry));
@@ -198,21 +241,12 @@ void TieredReplicas::set_usage(Entry& entry,
            !pending.empty() && now - entry.pending_since >= kStalledAfter);
 }
 
-TieredReplicas::StoreWork TieredReplicas::work_of(const ReplicaState& replica, const Entry& entry) {
-    StoreWork work{{},
-                   segments_to_copy(replica),
-                   segments_to_delete(replica, StoreWriter::kMaxRemovalsPerCall)};
-    Extent extent{kNoOffset, kNoOffset};
-    if (replica.config.tiering.is_enabled)
-        extent = {replica.log.log_start,
-                  replica.remote.covered_end(replica.local_start, replica.lineage())};
-    if (entry.described != extent && (replica.config.tiering.is_enabled || !work.deletions.empty()))
-        work.description = extent;
-    return work;
+TieredReplicas::StoreWork TieredReplicas::work_of(const ReplicaState& replica) {
+    return {segments_to_copy(replica),
+            segments_to_delete(replica, StoreWriter::kMaxRemovalsPerCall)};
 }
 
-Task<Result<TieredReplicas::StoreWork>> TieredReplicas::next_work(const OpenCopies& copies,
-                                                                  const Entry& entry) {
+Task<Result<TieredReplicas::StoreWork>> TieredReplicas::next_work(const OpenCopies& copies) {
     const PartitionKey key = key_of(copies.partition);
     CO_TRY_STATUS(co_await context_.metadata.ensure_loaded(key));
     CO_TRY(replication::Partition* const partition, context_.leader(key, copies.epoch));
@@ -220,7 +254,7 @@ Task<Result<TieredReplicas::StoreWork>> TieredReplicas::next_work(const OpenCopi
     CO_TRY(const std::vector<storage::SegmentFacts> segments,
            co_await storage::list_segments(partition->log()));
     CO_TRY_STATUS(context_.leader(key, copies.epoch));
-    StoreWork work = work_of(state_of(*partition, segments), entry);
+    StoreWork work = work_of(state_of(*partition, segments));
     if (!work.deletions.empty()) CO_TRY_STATUS(co_await partition->log().sync_start());
     co_return work;
 }
@@ -230,7 +264,7 @@ Task<> TieredReplicas::work_on_store(OpenCopies copies, Entry& entry) {
     uint32_t failures = 0;
     while (!context_.background.is_stopped()) {
         co_await context_.runtime.yield();
-        Result<StoreWork> work = co_await next_work(copies, entry);
+        Result<StoreWork> work = co_await next_work(copies);
         if (!work)
             due_.emplace(key_of(copies.partition),
                          context_.runtime.now() + std::chrono::seconds(1));
@@ -238,7 +272,7 @@ Task<> TieredReplicas::work_on_store(OpenCopies copies, Entry& entry) {
         // While the store fails, one segment is enough to find that out.
         work->copies.resize(
             std::min(work->copies.size(), failures == 0 ? StoreWriter::kMaxCopiesPerCall : 1));
-        const Status done = co_await perform(*std::move(work), copies, entry);
+        const Status done = co_await perform(*std::move(work), copies);
         if (!done)
             (void)co_await context_.background.sleep_for(retry_delay(context_.runtime, failures));
         failures = done ? 0 : failures + 1;
@@ -246,21 +280,11 @@ Task<> TieredReplicas::work_on_store(OpenCopies copies, Entry& entry) {
     entry.is_working = false;
 }
 
-/// A description or a deletion that fails holds up no upload.
-Task<Status> TieredReplicas::perform(StoreWork work, OpenCopies& copies, Entry& entry) {
+/// A deletion that fails holds up no upload.
+Task<Status> TieredReplicas::perform(StoreWork work, OpenCopies& copies) {
     const std::string label = label_of(copies.partition);
-    const PartitionKey key = key_of(copies.partition);
     Status done;
-    if (work.description) {
-        done = co_await writer_.describe(key);
-        if (done) entry.described = work.description;
-        if (!done || work.copies.empty()) context_.status.report(Operation::upload, label, done);
-        // The topic may have been tiered again meanwhile.
-        CO_TRY(const replication::Partition* const partition, context_.leader(key, copies.epoch));
-        if (work.description->first == kNoOffset && partition->remote_tier() != nullptr)
-            work.deletions.clear();
-    }
-    if (done && !work.deletions.empty()) {
+    if (!work.deletions.empty()) {
         done = co_await writer_.remove(copies.partition, std::move(work.deletions));
         context_.status.report(Operation::remove, label, done);
     }

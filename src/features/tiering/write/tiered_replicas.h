@@ -3,8 +3,8 @@
 // remote metadata changes. A check applies retention and never waits for the store. A leader's work on the store runs beside
 // it, one coroutine for each partition that has any.
 //
-// Invariant: local retention deletes nothing before this node has found its cluster's store. The leader may have uploaded
-// to a folder that only its own machine has.
+// Invariant: local retention deletes a segment only after this node has read from its remote copy, in
+// its cluster's store. The leader may have uploaded elsewhere, or with a key that nobody may use.
 #pragma once
 
 #include <cstdint>
@@ -27,9 +27,6 @@ public:
     [[nodiscard]] replication::RemoteUsage usage(const PartitionKey& key) const;
 
 private:
-    /// The log start and the uploaded end.
-    using Extent = std::pair<Offset, Offset>;
-
     struct Entry {
         /// As of the last check. When one changes, the metadata is read to its end before anything is decided.
         LeaderEpoch epoch = kNoLeaderEpoch;
@@ -38,7 +35,9 @@ private:
         bool is_working = false;
         uint32_t failures = 0;
         uint64_t rolled_in_round = 0;
-        std::optional<Extent> described;
+        bool is_verifying = false;
+        /// This node has just read from the remote copies of its local segments below this.
+        Offset verified_end;
         replication::RemoteUsage usage;
         /// The first segment that waits for its upload, and since when.
         Offset pending_base = kNoOffset;
@@ -46,15 +45,13 @@ private:
         bool is_stalled = false;
     };
     struct StoreWork {
-        std::optional<Extent> description;
         std::vector<storage::ClosedSegment> copies;
         std::vector<RemoteSegment> deletions;
-        [[nodiscard]] bool empty() const {
-            return !description && copies.empty() && deletions.empty();
-        }
+        [[nodiscard]] bool empty() const { return copies.empty() && deletions.empty(); }
     };
 
-    Task<> find_store();
+    Task<> verify(PartitionKey key, Offset end, Entry& entry);
+    Task<Status> read_copies(PartitionKey key, Offset end, Entry& entry);
     Task<> schedule_all();
     Task<> check(PartitionKey key, Entry& entry);
     Task<Status> apply_retention(PartitionKey key, Entry& entry);
@@ -66,18 +63,18 @@ private:
                    std::span<const storage::ClosedSegment> pending);
     [[nodiscard]] ReplicaState state_of(replication::Partition& partition,
                                         std::span<const storage::SegmentFacts> segments) const;
-    [[nodiscard]] static StoreWork work_of(const ReplicaState& replica, const Entry& entry);
-    Task<Result<StoreWork>> next_work(const OpenCopies& copies, const Entry& entry);
+    [[nodiscard]] static StoreWork work_of(const ReplicaState& replica);
+    Task<Result<StoreWork>> next_work(const OpenCopies& copies);
     Task<> work_on_store(OpenCopies copies, Entry& entry);
-    Task<Status> perform(StoreWork work, OpenCopies& copies, Entry& entry);
+    Task<Status> perform(StoreWork work, OpenCopies& copies);
 
     const TieringContext& context_;
     StoreWriter& writer_;
-    /// An entry stays while it is checking or working.
+    /// An entry stays while it is checking, verifying or working.
     std::map<PartitionKey, Entry> entries_;
     std::map<PartitionKey, Instant> due_;
     uint64_t round_ = 0;
-    bool has_found_store_ = false;
+    Budget verifications_{context_.runtime, 8};
     Budget checks_{context_.runtime, 16};
 };
 

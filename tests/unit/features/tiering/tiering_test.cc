@@ -115,7 +115,7 @@ TEST_F(TieredCluster, ANodeThatStopsBeforeItHasMetadataKeepsItsRemoteRecords) {
     EXPECT_EQ(objects(), 9);
 }
 
-TEST_F(TieredCluster, AReplicaKeepsItsSegmentsUntilItsNodeHasReachedTheStore) {
+TEST_F(TieredCluster, AReplicaKeepsItsSegmentsUntilItHasReadTheirCopies) {
     const auto has_segment = [this](int32_t id) {
         return disk(id).exists("/data/t-0/00000000000000000003.log");
     };
@@ -128,11 +128,11 @@ TEST_F(TieredCluster, AReplicaKeepsItsSegmentsUntilItsNodeHasReachedTheStore) {
     world_.run_for(3s);
     ASSERT_EQ(configure({{"local.retention.ms", "1"}}), 0);
     world_.run_for(60s);
-    EXPECT_FALSE(has_segment(1));
+    EXPECT_TRUE(has_segment(1));
     EXPECT_TRUE(has_segment(2));
     set_outage(false);
     world_.run_for(90s);
-    EXPECT_FALSE(has_segment(2));
+    EXPECT_FALSE(has_segment(1) || has_segment(2));
 }
 
 TEST_F(TieredCluster, AnOutageFailsOnlyRemoteReadsAndDelaysNoStop) {
@@ -190,7 +190,11 @@ TEST_F(TieredCluster, ACorruptObjectIsNotServed) {
 
 TEST_F(TieredCluster, RetentionAndSwitchingOffDeleteObjects) {
     EXPECT_EQ(configure({{"retention.bytes", "100"}}), 0);
-    EXPECT_EQ(std::pair(offset(-2), objects()), std::pair(1L, 6L));
+    world_.run_for(20s);
+    EXPECT_EQ(std::pair(offset(-2), objects()), std::pair(1L, 9L)) << "restore points name them";
+    ASSERT_EQ(configure({{"ottla.backup.retention.ms", "0"}}, 4, ""), 0);
+    world_.run_for(10s);
+    EXPECT_EQ(objects(), 6);
     EXPECT_EQ(fetch(0).error_code, static_cast<int16_t>(ErrorCode::offset_out_of_range));
 
     EXPECT_EQ(configure({{"cleanup.policy", "compact"}}), kInvalidConfig);
@@ -208,6 +212,7 @@ TEST_F(TieredCluster, RetentionAndSwitchingOffDeleteObjects) {
     EXPECT_EQ(
         configure({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}}),
         0);
+    world_.run_for(10s);
     EXPECT_EQ(std::pair(offset(-2), objects()), std::pair(3L, 0L));
     EXPECT_EQ(values_of(fetch(3).records), Values{"d"});
 }
@@ -225,6 +230,34 @@ TEST_F(TieredCluster, ADeletedTopicLosesItsObjectsAtItsPurgeAlthoughAllNodesCras
     EXPECT_EQ(objects(), 9);
     world_.run_for(60s);
     EXPECT_EQ(objects(), 0);
+}
+
+TEST_F(TieredCluster, AClientThatFetchesOnceAMinuteGetsWhatWasDownloadedForIt) {
+    ASSERT_EQ(configure({{"remote.log.manager.fetch.max.bytes.per.second", "1000000"}}, 4, ""), 0);
+    bucket_.latency = 2s;
+    EXPECT_EQ(values_of(fetch(0).records), Values());
+    world_.run_for(60s);
+    EXPECT_EQ(values_of(fetch(0).records), Values{"a"});
+}
+
+TEST_F(TieredCluster, ASlowLinkCarriesASegmentOnce) {
+    bucket_.bytes_per_second = 10'000;
+    bucket_.transferred_bytes = 0;
+    write_segment(std::string(900'000, 'x'));
+    world_.run_for(110s);
+    EXPECT_EQ(offset(-4), 4);
+    EXPECT_LT(bucket_.transferred_bytes, 1'000'000U);
+}
+
+TEST_F(TieredCluster, AnotherBrokerWritesTheRestorePointsIfTheFirstCannot) {
+    const auto newest = [this] {
+        return std::prev(bucket_.objects.lower_bound(".ottla/points0"))->first;
+    };
+    bucket_.unreachable_until[host(1)] = world_.now() + 1h;
+    world_.run_for(2s);
+    const std::string before = newest();
+    world_.run_for(20s);
+    EXPECT_GT(newest(), before);
 }
 
 TEST_F(TieredCluster, QuotasDelayUploadsAndEmptyFetches) {

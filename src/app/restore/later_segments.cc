@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/later_segments.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/settings/topic.h"
+#include "base/uuid.h"
+#include "features/tiering/state/decisions.h"
+#include "metadata/trash.h"
+#include "ottla/fan_out.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+struct LaterSegment {
+    remote::SegmentName name;
+    remote::RemoteSegment segment{};
+    /// Of the whole log up to its end.
+    storage::LeaderEpochs epochs{};
+};
+
+bool is_tiered_topic(const RestorePlan& plan, const std::string& topic) {
+    return topic_override(plan.image.config(metadata::ResourceType::topic, topic),
+                          topic_setting::kRemoteStorageEnable) == "true";
+}
+
+/// Without the manifests only the starts are known, so the last segment below the log start is among them.
+std::vector<LaterSegment> find_unlisted(const StoreIndex& index, const RestorePlan& plan) {
+    std::vector<LaterSegment> found;
+    const RestoredPartition blank{};
+    for (const auto& [id, folder] : index.segments) {
+        const metadata::TopicPtr topic = plan.image.topic(id.first);
+        if (!topic && plan.known_topics.contains(id.first)) continue;
+        const RestoredPartition* const known = plan.find(topic, id.second.value());
+        const RestoredPartition& partition = known != nullptr ? *known : blank;
+        std::set<Uuid> listed;
+        for (const remote::RemoteSegment& segment : partition.segments) listed.insert(segment.id);
+        Offset first{0};
+        for (const auto& [segment_id, segment] : folder) {
+            if (segment.is_whole() && segment.start <= partition.head.log_start)
+                first = std::max(first, segment.start);
+        }
+        for (const auto& [segment_id, segment] : folder) {
+            if (segment.is_whole() && segment.start >= first && !listed.contains(segment_id))
+                found.push_back(
+                    {{{segment.topic, id.first, id.second}, segment.start, segment_id}});
+        }
+    }
+    return found;
+}
+
+Task<Status> read_description(remote::BackupStore& store, LaterSegment& later) {
+    later.segment.id = later.name.id;
+    later.segment.start = later.name.start;
+    const remote::SegmentKeys keys = remote::keys_of(later.name.partition, later.segment);
+    CO_TRY(const Buffer json, co_await store.read(keys.manifest, {0, remote::kMaxManifestBytes}));
+    CO_TRY(later.segment, remote::segment_of_manifest(later.name, json.text()));
+    const remote::IndexPart part = remote::parse_manifest(json.text())->leader_epochs;
+    CO_TRY(const Buffer text,
+           co_await store.read(keys.indexes, {part.position, std::max(part.size, 1U)}));
+    later.epochs = storage::LeaderEpochs::parse(text.text()).value_or(storage::LeaderEpochs());
+    later.segment.epochs =
+        tiering::epochs_between(later.epochs, later.segment.start, later.segment.end);
+    co_return Status();
+}
+
+/// A corrupt segment is not whole.
+Task<Status> describe_if_whole(remote::BackupStore& store, LaterSegment& later) {
+    const Status read = co_await read_description(store, later);
+    co_return read || remote::is_damage(read.error()) ? Status() : read;
+}
+
+/// Adds a partition, or its topic, that the point does not have. Nothing of it expires, since its settings are unknown.
+Status add_partition(RestorePlan& plan, const remote::RemotePartition& name) {
+    metadata::MetadataDelta delta(plan.image);
+    const metadata::TopicPtr known = plan.image.topic(name.topic_id);
+    std::string topic = known ? known->name : name.topic;
+    constexpr size_t kMaxStemLength = 200;
+    if (!known && plan.image.topic(topic))
+        topic = fmt::format("{}-{}", topic.substr(0, kMaxStemLength), to_string(name.topic_id));
+    if (!known) TRY_STATUS(delta.replay(protocol::TopicRecord{topic, name.topic_id}));
+    for (auto index = static_cast<int32_t>(known ? known->partitions.size() : 0);
+         index <= name.index.value(); ++index) {
+        protocol::PartitionRecord record;
+        record.topic_id = name.topic_id;
+        record.partition_id = index;
+        record.leader_epoch = record.partition_epoch = 0;
+        for (const BrokerId broker :
+             plan.image.partition(remote::kMetadataTopic, PartitionIndex{0})->replicas)
+            record.replicas.push_back(broker.value());
+        TRY_STATUS(delta.replay(record));
+        plan.partitions.emplace_back().name = {topic, name.topic_id, PartitionIndex{index}};
+    }
+    plan.image = delta.after();
+    std::ranges::sort(plan.partitions, {}, &RestoredPartition::name);
+    if (is_tiered_topic(plan, topic)) return {};
+    return plan.configure(metadata::ResourceType::topic, topic,
+                          {{"cleanup.policy", "delete"},
+                           {"remote.storage.enable", "true"},
+                           {"retention.bytes", "-1"},
+                           {"retention.ms", "-1"}});
+}
+
+/// Takes the segments of each partition in the order of their starts.
+class Attacher {
+public:
+    Attacher(RestorePlan& plan, Attach attach) : plan_(plan), attach_(attach) {}
+
+    Status take(const LaterSegment& later) {
+        const remote::RemotePartition& name = later.name.partition;
+        const remote::RemoteSegment& segment = later.segment;
+        plan_.last_upload = std::max(plan_.last_upload, segment.event_time);
+        const RestoredPartition* partition = find(name);
+        if (partition == nullptr || partition->is_copy() ||
+            !is_tiered_topic(plan_, partition->name.topic)) {
+            // The cluster had given up those from before the point.
+            if (segment.event_time <= plan_.point.time) return {};
+            if (attach_ != Attach::all || (partition != nullptr && partition->is_copy()) ||
+                name.index.value() >= metadata::kMaxTrashPartitions)
+                return abandon(later,
+                               "are of a partition that the restore point does not have as tiered");
+            TRY_STATUS(add_partition(plan_, name));
+            partition = find(name);
+        }
+        return extend(plan_.partitions[static_cast<size_t>(partition - plan_.partitions.data())],
+                      later);
+    }
+
+    void finish() {
+        for (const auto& [name, one] : abandoned_)
+            plan_.abandoned.emplace(name, fmt::format("{} whole segment(s) up to offset {} {}",
+                                                      one.count, one.end.value() - 1, one.why));
+    }
+
+private:
+    struct Abandoned {
+        std::string_view why;
+        size_t count = 0;
+        Offset end{0};
+    };
+
+    [[nodiscard]] const RestoredPartition* find(const remote::RemotePartition& name) const {
+        return plan_.find(plan_.image.topic(name.topic_id), name.index.value());
+    }
+
+    Status abandon(const LaterSegment& later, std::string_view why) {
+        Abandoned& all = abandoned_.emplace(later.name.partition, Abandoned{why}).first->second;
+        ++all.count;
+        all.end = std::max(all.end, later.segment.end);
+        return {};
+    }
+
+    Status extend(RestoredPartition& partition, const LaterSegment& later) {
+        const remote::RemoteSegment& segment = later.segment;
+        remote::PartitionBackup& head = partition.head;
+        const bool was_given_up = segment.event_time < head.history_start;
+        if ((was_given_up && attach_ != Attach::all) ||
+            segment.end <= point_ends_.emplace(partition.id(), head.end).first->second)
+            return {};
+        const tiering::Lineage lineage{later.epochs, segment.end};
+        std::string_view why;
+        if (attach_ == Attach::none) {
+            why = "were uploaded after the restore point";
+        } else if (!partition.segments.empty() && lineage.shared_end(partition.segments.back()) <
+                                                      std::min(head.end, segment.end)) {
+            why = "are of a conflicting history";
+        } else if (segment.start > head.end &&
+                   (attach_ != Attach::all || !partition.segments.empty())) {
+            why = "lie behind a gap";
+        }
+        if (!why.empty()) return was_given_up ? Status() : abandon(later, why);
+        if (segment.end <= head.end) return {};
+        if (segment.start > head.end) head.log_start = segment.start;
+        head.kind = remote::PartitionBackup::Kind::segments;
+        head.end = segment.end;
+        partition.segments.push_back(segment);
+        return {};
+    }
+
+    RestorePlan& plan_;
+    const Attach attach_;
+    std::map<remote::PartitionId, Offset> point_ends_;
+    std::map<remote::RemotePartition, Abandoned> abandoned_;
+};
+
+}  // namespace
+
+Task<Status> attach_later_segments(remote::BackupStore& store,
+                                   const StoreIndex& index,
+                                   RestorePlan& plan,
+                                   Attach attach) {
+    std::vector<LaterSegment> later = find_unlisted(index, plan);
+    auto describe = [&](size_t i) { return describe_if_whole(store, later[i]); };
+    CO_TRY_STATUS(co_await fan_out(store.runtime(), later.size(), kParallelReads, describe));
+    std::erase_if(later, [&index](const LaterSegment& one) {
+        return one.segment.epochs.empty() ||
+               !index.missing_object(one.name.partition, one.segment).empty();
+    });
+    std::ranges::sort(later, {}, [](const LaterSegment& one) {
+        return std::tuple(one.segment.start, one.segment.event_time, one.segment.id);
+    });
+    Attacher attacher(plan, attach);
+    for (const LaterSegment& one : later) CO_TRY_STATUS(attacher.take(one));
+    attacher.finish();
+    co_return Status();
+}
+
+}  // namespace ottla::app::restore

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// The whole segments in the store that lie beyond a restore point: those of its last seconds, of a copy
+// that took a while, or of all the time since an older point. Their manifests describe them.
+//
+// Invariant: a segment is attached only if its leader epochs agree with the log that it continues.
+#pragma once
+
+#include <cstdint>
+
+#include "app/restore/point_reader.h"
+
+namespace ottla::app::restore {
+
+enum class Attach : uint8_t {
+    none,
+    /// Those that follow a partition's end without a gap.
+    continuing,
+    /// Also those of a partition or topic that the point has no segments of, and those given up earlier.
+    all,
+};
+
+/// What it does not attach, it describes in `plan.abandoned`.
+Task<Status> attach_later_segments(remote::BackupStore& store,
+                                   const StoreIndex& index,
+                                   RestorePlan& plan,
+                                   Attach attach);
+
+}  // namespace ottla::app::restore

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/point_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/printable.h"
+#include "ottla/fan_out.h"
+#include "remote/backup/saved_metadata.h"
+#include "remote/format/metadata_events.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+/// Other errors are those of the store, and end the restore.
+Status note_if_damage(std::string& damage, const Status& outcome) {
+    if (outcome || !remote::is_damage(outcome.error())) return outcome;
+    if (damage.empty()) damage = outcome.error().detail;
+    return {};
+}
+
+}  // namespace
+
+Task<Status> PointReader::open() {
+    CO_TRY(index_, co_await list_store(store_));
+    for (const auto& [name, size] : index_.points.points)
+        points_.push_back({name, remote::point_key(name)});
+    WallTime time{0};
+    for (const ObjectInfo& object : index_.below(remote::kClusterBackupFolder)) {
+        const auto version = remote::version_of(object.key);
+        if (!version) continue;
+        const auto head = co_await store_.read_cluster_head(object);
+        if (!head && !remote::is_damage(head.error())) co_return std::unexpected(head.error());
+        if (head) time = std::max(time, head->written);
+        const auto is_later = [&](const ListedPoint& other) {
+            return std::pair(other.name.generation, other.name.time) >
+                   std::pair(version->generation, time);
+        };
+        points_.insert(std::ranges::find_if(points_, is_later),
+                       {{version->generation, 0, time, 0}, object.key});
+    }
+    if (points_.empty())
+        co_return fail(
+            ErrorCode::not_found,
+            "it has no backup under .ottla/; check the bucket and the prefix, or the folder");
+    CO_TRY(const remote::RestorePointPtr newest, co_await store_.read_newest_point(index_.points));
+    if (newest) purged_ = newest->purged;
+    co_return Status();
+}
+
+Task<Result<std::string>> PointReader::why_held(remote::BackupName name) {
+    constexpr size_t kMaxLength = 1000;
+    if (!index_.points.held.contains(name)) co_return std::string();
+    CO_TRY(const Buffer text, co_await store_.read(remote::hold_key(name), {0, kMaxLength}));
+    co_return "afterwards, " + printable(text.text(), kMaxLength);
+}
+
+remote::SegmentKeys PointReader::keys_of(const remote::RemotePartition& partition,
+                                         const remote::RemoteSegment& segment) const {
+    const auto recorded = remote::recorded_keys_of(partition, segment);
+    return recorded && !index_.missing_object(partition, segment).empty()
+               ? *recorded
+               : remote::keys_of(partition, segment);
+}
+
+Task<Result<ReadPoint>> PointReader::read(ListedPoint listed) {
+    ReadPoint found;
+    const Status outcome = co_await read_into(found, std::move(listed));
+    CO_TRY_STATUS(note_if_damage(found.damage, outcome));
+    co_return found;
+}
+
+Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
+    const bool is_head = listed.key.starts_with(remote::kClusterBackupFolder);
+    std::optional<remote::BackupName> name;
+    for (const auto& [other, size] : index_.points.points) {
+        if (is_head ? other.generation == listed.name.generation && other.time <= listed.name.time
+                    : other == listed.name)
+            name = other;
+    }
+    remote::RestorePoint point;
+    if (name) {
+        CO_TRY(point, co_await store_.read_point(*name, index_.points.points.at(*name)));
+    }
+    point.name = listed.name;
+    if (is_head) {
+        point.metadata.key = listed.key;
+        point.metadata.size = static_cast<uint32_t>(index_.backup.at(listed.key));
+    }
+    found.partitions = point.partitions;
+    RestorePlan plan;
+    plan.point_key = listed.key;
+    CO_TRY_STATUS(co_await read_metadata(plan, point));
+    auto read_one = [&](size_t i) { return read_partition(plan.partitions[i], point); };
+    CO_TRY_STATUS(
+        co_await fan_out(store_.runtime(), plan.partitions.size(), kParallelReads, read_one));
+    found.partitions.clear();
+    for (const RestoredPartition& partition : plan.partitions) {
+        if (partition.stored) found.partitions.emplace(partition.id(), partition.stored);
+        if (found.damage.empty() && !partition.damage.empty())
+            found.damage = partition.label() + ": " + partition.damage;
+    }
+    found.plan = std::move(plan);
+    co_return Status();
+}
+
+Task<Status> PointReader::read_metadata(RestorePlan& plan, const remote::RestorePoint& point) {
+    const ObjectInfo object{point.metadata.key, point.metadata.size, {}};
+    CO_TRY(const remote::ClusterHead head, co_await store_.read_cluster_head(object));
+    metadata::MetadataDelta delta(plan.image);
+    CO_TRY_STATUS(remote::replay_saved_metadata(head.records, delta));
+    plan.known_topics.insert(head.topics.begin(), head.topics.end());
+    for (const auto& [id, start] : point.kept_starts) plan.known_topics.insert(id.first);
+    for (const auto& [id, time] : purged_) {
+        plan.known_topics.insert(id);
+        if (delta.after().topic(id)) CO_TRY_STATUS(delta.replay(protocol::RemoveTopicRecord{id}));
+    }
+    plan.image = delta.after();
+    plan.cluster_id = head.cluster_id;
+    plan.point = point.name;
+    plan.time = point.name.time;
+    plan.sealed_secrets = head.secrets;
+    plan.lost_secrets = head.secret_count;
+    plan.retention = remote::longest_retention(point.retention);
+    const metadata::TopicPtr events = plan.image.topic(remote::kMetadataTopic);
+    if (!events || events->partitions.size() == 0)
+        co_return fail(ErrorCode::corrupt, "the backup lacks __remote_log_metadata");
+    for (const auto& [name, topic] : plan.image.topics) {
+        for (const auto& [index, ignored] : topic->partitions)
+            plan.partitions.emplace_back().name = {name, topic->id, index};
+    }
+    co_return Status();
+}
+
+Task<Status> PointReader::read_partition(RestoredPartition& partition,
+                                         const remote::RestorePoint& point) {
+    partition.stored = point.find(partition.id());
+    const Status has_head = co_await read_head(partition, point.name.generation);
+    CO_TRY_STATUS(note_if_damage(partition.damage, has_head));
+    if (!partition.stored) co_return Status();
+    partition.head = *partition.stored;
+    for (const remote::Extent& extent : partition.stored->extents) {
+        Status outcome;
+        if (!index_.has(extent)) {
+            outcome = fail(ErrorCode::not_found, extent.key + " is missing or cut off");
+        } else if (!partition.is_copy()) {
+            outcome = co_await read_segments(partition, extent);
+        }
+        CO_TRY_STATUS(note_if_damage(partition.damage, outcome));
+    }
+    co_return Status();
+}
+
+Task<Status> PointReader::read_head(RestoredPartition& partition, uint32_t generation) {
+    const std::string folder = remote::backup_folder(partition.name.topic_id, partition.name.index);
+    std::vector<ObjectInfo> objects = index_.below(folder);
+    const remote::PartitionBackupPtr stored = partition.stored;
+    std::erase_if(objects, [&](const ObjectInfo& object) {
+        const auto version = remote::version_of(object.key);
+        return !version || version->generation > generation ||
+               (stored && version->writer() <=
+                              std::pair(stored->generation,
+                                        static_cast<uint32_t>(stored->leader_epoch.value())));
+    });
+    const ObjectInfo* const object = remote::newest_head(objects);
+    if (object == nullptr && !objects.empty() && !stored)
+        co_return fail(ErrorCode::not_found, folder + " has parts, but no head");
+    if (object == nullptr) co_return Status();
+    CO_TRY(remote::PartitionBackup head, co_await store_.read_partition_head(*object));
+    if (!stored || !at_ || head.written <= *at_)
+        partition.stored = std::make_shared<const remote::PartitionBackup>(std::move(head));
+    co_return Status();
+}
+
+Task<Status> PointReader::read_segments(RestoredPartition& partition, remote::Extent extent) {
+    if (!lists_.contains(extent)) {
+        CO_TRY(Buffer bytes, co_await store_.read_extent(extent));
+        lists_.emplace(extent, std::move(bytes));
+    }
+    std::vector<remote::RemoteSegment> segments;
+    CO_TRY_STATUS(remote::decode_segment_list(lists_.at(extent), segments));
+    for (remote::RemoteSegment& segment : segments) {
+        if (segment.end <= partition.head.log_start) continue;
+        const std::string missing = index_.missing_object(partition.name, segment);
+        // Keys from a segment's custom metadata may lie outside the listing.
+        if (!missing.empty() && !segment.custom_metadata.empty() &&
+            !exists_elsewhere_.contains(missing)) {
+            const std::string log = keys_of(partition.name, segment).log;
+            const std::string key =
+                log.substr(0, log.rfind('.')) + missing.substr(missing.rfind('.'));
+            const Result<Buffer> byte = co_await store_.read(key, {0, 1});
+            if (!byte && !remote::is_damage(byte.error())) co_return std::unexpected(byte.error());
+            exists_elsewhere_[missing] = byte.has_value();
+        }
+        if (missing.empty() || exists_elsewhere_[missing]) {
+            partition.segments.push_back(std::move(segment));
+        } else if (partition.damage.empty()) {
+            partition.damage = missing + " is missing or cut off";
+        }
+    }
+    co_return Status();
+}
+
+}  // namespace ottla::app::restore

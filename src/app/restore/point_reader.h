@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// PointReader: reads restore points into plans, and finds out whether each is whole.
+//
+// A metadata head of version 0.3 counts as a point too. A partition's head of that version replaces what
+// a point has if a later leader wrote it, as in a rolling upgrade.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/restore/restore_plan.h"
+#include "app/restore/store_index.h"
+#include "remote/format/segment_objects.h"
+
+namespace ottla::app::restore {
+
+inline constexpr size_t kParallelReads = 32;
+
+struct ListedPoint {
+    /// Of a head, only the generation and the time.
+    remote::BackupName name;
+    std::string key;
+};
+
+struct ReadPoint {
+    remote::PartitionBackups partitions;
+    /// Nothing without its metadata. The secrets are still sealed.
+    std::optional<RestorePlan> plan;
+    /// The first thing that is missing or corrupt; empty if it is whole.
+    std::string damage;
+};
+
+class PointReader {
+public:
+    PointReader(remote::BackupStore& store, std::optional<WallTime> at) : store_(store), at_(at) {}
+
+    /// First. It fails if the store has no backup.
+    Task<Status> open();
+    /// The oldest first.
+    [[nodiscard]] const std::vector<ListedPoint>& points() const { return points_; }
+    [[nodiscard]] const StoreIndex& index() const { return index_; }
+    Task<Result<ReadPoint>> read(ListedPoint listed);
+    /// Empty unless the point is held.
+    Task<Result<std::string>> why_held(remote::BackupName name);
+    /// Below the store's own prefix if the segment is there.
+    [[nodiscard]] remote::SegmentKeys keys_of(const remote::RemotePartition& partition,
+                                              const remote::RemoteSegment& segment) const;
+
+private:
+    Task<Status> read_into(ReadPoint& found, ListedPoint listed);
+    Task<Status> read_metadata(RestorePlan& plan, const remote::RestorePoint& point);
+    Task<Status> read_partition(RestoredPartition& partition, const remote::RestorePoint& point);
+    Task<Status> read_head(RestoredPartition& partition, uint32_t generation);
+    Task<Status> read_segments(RestoredPartition& partition, remote::Extent extent);
+
+    remote::BackupStore& store_;
+    const std::optional<WallTime> at_;
+    StoreIndex index_;
+    std::vector<ListedPoint> points_;
+    std::map<Uuid, WallTime> purged_;
+    // Most points share these.
+    std::map<remote::Extent, Buffer> lists_;
+    std::map<std::string, bool> exists_elsewhere_;
+};
+
+}  // namespace ottla::app::restore

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// LedPartitions: the backups of the partitions that one shard leads. Those that have changed get one
+// extent each in rotation, so a large copy delays no other. Offsets and schemas go first.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "features/backup/backup_status.h"
+#include "features/backup/partition_copier.h"
+
+namespace ottla::backup {
+
+class LedPartitions {
+public:
+    LedPartitions(const broker::Services& services, broker::RemoteLogs& logs);
+
+    // One call at a time. The first three return whether work is left.
+    Task<bool> find_changed(CopyRound& round);
+    /// Until the packs are full.
+    Task<bool> copy(CopyRound& round);
+    Task<bool> add_to(remote::BackupReport& report, const CopyRound& round);
+    /// Records may refer to a schema as soon as it is registered, so it does not wait for the interval.
+    Task<bool> has_new_schemas(broker::PartitionKey key);
+
+    /// May run beside those, so that it goes on while the store hangs. `point` may be null.
+    Task<OldestUnsaved> find_oldest_unsaved(remote::RestorePointPtr point, OldestUnsaved oldest);
+
+private:
+    struct Entry {
+        PartitionCopier copier;
+        bool is_urgent = false;
+        bool is_queued = false;
+    };
+    /// The records below each offset, and from the one before, have arrived after that time.
+    using Arrivals = std::vector<std::pair<Offset, WallTime>>;
+
+    [[nodiscard]] bool is_backed_up(replication::Partition& partition) const;
+    void check(const broker::PartitionKey& key,
+               replication::Partition& partition,
+               const CopyRound& round);
+    Task<WallTime> first_timestamp(replication::Partition& partition, Offset from) const;
+
+    const broker::Services& services_;
+    broker::RemoteLogs& logs_;
+    Gauge& pending_;
+    std::map<broker::PartitionKey, Entry> entries_;
+    std::deque<broker::PartitionKey> queue_;
+    Offset schemas_end_{0};
+    std::map<broker::PartitionKey, Arrivals> arrivals_;
+    WallTime measured_at_{0};
+};
+
+}  // namespace ottla::backup

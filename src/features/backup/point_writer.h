@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// PointWriter: writes a restore point when the metadata or a broker's report has changed. Only the
+// broker that acts for the cluster has one.
+//
+// Invariants: a point is written after all that it names. If it lacks something of the point before, and
+// no deletion explains that, the earlier one is marked as held first.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "features/backup/collector.h"
+#include "remote/backup/point_merge.h"
+
+namespace ottla::backup {
+
+/// What a broker knows of the points in the store.
+struct KnownPoints {
+    remote::PointList list;
+    remote::RestorePointPtr newest;
+
+    Task<Status> refresh(remote::BackupStore& store);
+};
+
+class PointWriter {
+public:
+    PointWriter(const broker::Services& services,
+                remote::BackupStore& store,
+                KnownPoints& known,
+                remote::BackupName writer)
+        : services_(services),
+          store_(store),
+          known_(known),
+          writer_(writer),
+          collector_(services, store) {}
+
+    [[nodiscard]] uint32_t generation() const { return writer_.generation; }
+    Task<Status> read_reports();
+    /// `is_due`: write a point even if nothing has changed.
+    Task<Status> update(bool is_due);
+    [[nodiscard]] bool is_collection_due() const {
+        return !has_changes_ && store_.runtime().now() >= next_collection_;
+    }
+    /// The next one is due `interval` after a complete pass.
+    Task<Status> collect(Duration interval);
+
+private:
+    struct Draft {
+        remote::RestorePoint point;
+        std::optional<remote::BackupLoss> loss;
+        /// Empty if no point is needed.
+        Buffer bytes;
+    };
+
+    Task<Status> store_metadata(metadata::ImagePtr image);
+    Task<Result<std::optional<remote::BackupLoss>>> compare_metadata(
+        const remote::RestorePoint& before);
+    [[nodiscard]] Draft draft(const remote::RestorePoint& before,
+                              metadata::ConfigValues retention,
+                              bool is_due) const;
+    void add_history(remote::RestorePoint& point, const remote::RestorePoint& before) const;
+    Task<Status> hold(remote::BackupName point, remote::BackupLoss loss);
+
+    const broker::Services& services_;
+    remote::BackupStore& store_;
+    KnownPoints& known_;
+    const remote::BackupName writer_;
+    Collector collector_;
+    Reports reports_;
+    std::vector<std::string> old_reports_;
+    /// The metadata as it was last stored, and the hash of its records.
+    metadata::ImagePtr image_;
+    remote::Extent metadata_;
+    LeaderEpoch metadata_epoch_{0};
+    uint64_t records_hash_ = 0;
+    bool has_changes_ = true;
+    Instant next_update_;
+    Instant next_collection_;
+};
+
+}  // namespace ottla::backup

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "health/backup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+namespace ottla::health {
+
+std::vector<Condition> backup_conditions(const Metrics& metrics, bool is_rehearsal) {
+    if (is_rehearsal)
+        return {{.kind = "storage",
+                 .text = "this cluster is a rehearsal, so it uploads nothing and has no backup",
+                 .advice = "for real use, restore it without --rehearse"}};
+    const auto max_of = [&metrics](std::string_view name) {
+        int64_t value = 0;
+        for (const auto& gauge : metrics.gauges()) {
+            if (gauge.name == name) value = std::max(value, gauge.value.value());
+        }
+        return value;
+    };
+    const int64_t lag = max_of("ottla_backup_lag_seconds");
+    std::vector<Condition> found(1);
+    found.front().kind = kBackupCheck;
+    found.front().text = fmt::format(
+        "the newest restore point is {} s old, and the oldest record that it lacks {} s",
+        max_of("ottla_backup_point_age_seconds"), lag);
+    if (max_of("ottla_backup_points") == 0) found.front().text = "no restore point is known yet";
+    if (max_of("ottla_remote_retention_paused") != 0) {
+        found.push_back({.kind = "storage",
+                         .text = "the retention of tiered and compacted topics is paused",
+                         .advice = "check each topic's retention, and run `ottla config alter "
+                                   "brokers --set ottla.remote.retention.paused=false`"});
+    }
+    return found;
+}
+
+}  // namespace ottla::health

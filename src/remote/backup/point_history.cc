@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "remote/backup/point_history.h"
+
+#include <algorithm>
+#include <bit>
+#include <optional>
+#include <ranges>
+
+namespace ottla::remote {
+
+namespace {
+
+constexpr size_t kUnthinnedPoints = 120;
+
+/// The slots are aligned powers of two, so the last point of a slot is that of the narrower slots too.
+bool shares_time_slot(const BackupName& point, const BackupName& next, WallTime now) {
+    const auto age = static_cast<uint64_t>(std::max<int64_t>(now.value() - point.time.value(), 0));
+    const auto width = static_cast<int64_t>(std::bit_floor(1 + (age / 8)));
+    return point.generation == next.generation &&
+           point.time.value() / width == next.time.value() / width;
+}
+
+}  // namespace
+
+void PointHistory::add(const RestorePoint& point) {
+    const auto widen = [&name = point.name](auto& spans, const auto& key) {
+        Span& span = spans.try_emplace(key, Span{name, name}).first->second;
+        span = {std::min(span.first, name), std::max(span.last, name)};
+    };
+    points_[point.name] = true;
+    widen(objects_, point.metadata.key);
+    for (const auto& [id, backup] : point.partitions) {
+        for (const Extent& extent : backup->extents) widen(objects_, extent.key);
+        if (backup->kind == PartitionBackup::Kind::segments)
+            widen(log_starts_, std::pair(id, backup->log_start));
+    }
+}
+
+void PointHistory::add_corrupt(const BackupName& name) { points_[name] = false; }
+
+void PointHistory::keep_only(const PointList& list) {
+    std::erase_if(points_, [&list](const auto& one) { return !list.points.contains(one.first); });
+    const auto is_unused = [this](const auto& one) {
+        const auto point = points_.lower_bound(one.second.first);
+        return point == points_.end() || point->first > one.second.last;
+    };
+    std::erase_if(objects_, is_unused);
+    std::erase_if(log_starts_, is_unused);
+}
+
+std::map<PartitionId, Offset> PointHistory::log_starts() const {
+    std::map<PartitionId, Offset> lowest;
+    for (const auto& [start, span] : log_starts_) lowest.insert(lowest.end(), start);
+    return lowest;
+}
+
+std::set<std::string> PointHistory::missing(const std::vector<ObjectInfo>& packs) const {
+    std::set<std::string> keys;
+    for (const auto& [key, span] : objects_) {
+        if (key.starts_with(kPacksFolder) &&
+            !std::ranges::binary_search(packs, key, {}, &ObjectInfo::key))
+            keys.insert(key);
+    }
+    return keys;
+}
+
+std::vector<BackupName> PointHistory::expired(const PointList& list,
+                                              const std::set<std::string>& missing,
+                                              int64_t retention_ms,
+                                              WallTime now) const {
+    std::vector<BackupName> names;
+    std::optional<BackupName> next_whole;
+    size_t newer = 0;
+    for (const auto& [name, size] : std::views::reverse(list.points)) {
+        CHECK(knows(name), "every point was read");
+        const bool is_thinned =
+            ++newer > kUnthinnedPoints && next_whole && shares_time_slot(name, *next_whole, now);
+        const bool is_old = next_whole && now.value() - next_whole->time.value() >= retention_ms;
+        if ((is_thinned || is_old) && !list.held.contains(name)) names.push_back(name);
+        const auto is_named = [&](const std::string& key) {
+            const Span& span = objects_.at(key);
+            return span.first <= name && name <= span.last;
+        };
+        if (points_.at(name) && std::ranges::none_of(missing, is_named)) next_whole = name;
+    }
+    return names;
+}
+
+}  // namespace ottla::remote

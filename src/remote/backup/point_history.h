@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// PointHistory: which restore points stay, and what they name. For each object it keeps only the first
+// and the last point that names it, so its size does not grow with the number of points.
+//
+// Invariants: it never takes an object for unused that an added point names. The newest point, the
+// newest whole one and those that are held never expire.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "remote/backup/restore_point.h"
+
+namespace ottla::remote {
+
+class PointHistory {
+public:
+    void add(const RestorePoint& point);
+    /// It cannot be read, so it names nothing and is not whole.
+    void add_corrupt(const BackupName& name);
+    [[nodiscard]] bool knows(const BackupName& name) const { return points_.contains(name); }
+    /// Forgets all other points.
+    void keep_only(const PointList& list);
+
+    [[nodiscard]] bool names(const std::string& key) const { return objects_.contains(key); }
+    /// The lowest log start of each partition's segments.
+    [[nodiscard]] std::map<PartitionId, Offset> log_starts() const;
+    /// The named packs that are not among `packs`, which are sorted by key.
+    [[nodiscard]] std::set<std::string> missing(const std::vector<ObjectInfo>& packs) const;
+
+    /// A point expires `retention_ms` after the next whole one was written. Before that, all but the latest are
+    /// thinned out, to a distance of about an eighth of their age.
+    [[nodiscard]] std::vector<BackupName> expired(const PointList& list,
+                                                  const std::set<std::string>& missing,
+                                                  int64_t retention_ms,
+                                                  WallTime now) const;
+
+private:
+    struct Span {
+        BackupName first;
+        BackupName last;
+    };
+
+    /// Whether each can be read.
+    std::map<BackupName, bool> points_;
+    std::map<std::string, Span> objects_;
+    std::map<std::pair<PartitionId, Offset>, Span> log_starts_;
+};
+
+}  // namespace ottla::remote

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+// The scenario `backup`: one or three nodes work on a slow store that fails. At random moments the store is
+// copied, at once or object by object while in use, and node 9 is restored from the copy with a file
+// that keeps nothing. The cluster itself loses all disks, runs from old ones, or gets a wrong retention.
+//
+// Invariants: a record that has had time to reach the backup goes only by a recorded decision. So a restore
+// brings it back at its offset or stops with an error, and after a crash it does not stop. A purge leaves
+// no byte of its topic.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <utility>
+
+#include "client/consumer.h"
+#include "client/offsets.h"
+#include "client/producer.h"
+#include "protocol/create_topics.h"
+#include "protocol/delete_topics.h"
+#include "protocol/incremental_alter_configs.h"
+#include "tests/sim/recovery_node.h"
+#include "tests/sim/scenario.h"
+
+namespace ottla::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int32_t kDrillNode = 9;
+constexpr Duration kBackupRetention = 40s;
+constexpr std::array<const char*, 4> kBackupTopics = {"archive", "table", "purged-archive",
+                                                      "purged-table"};
+
+/// By topic and offset.
+using Contents = std::map<std::string, std::map<Offset, std::string>>;
+
+class BackupRun {
+public:
+    explicit BackupRun(const ScenarioOptions& options)
+        : bug_(options.bug),
+          world_(WorldOptions{.seed = options.seed, .verbose = options.verbose}),
+          random_(world_.random_for("operator")),
+          laptop_(world_.add_machine("laptop").add_process("client", 1)),
+          drill_(world_, kDrillNode, true, bug_) {}
+
+    ScenarioOutcome run() {
+        found_cluster();
+        for (uint64_t rounds = random_.between(1, 3); rounds > 0 && failure_.empty(); --rounds) {
+            work(random_.between(4, 20));
+            settle();
+            work(random_.below(20));
+            const uint64_t what = random_.below(3);
+            if (what == 0) lose_all_disks();
+            if (what != 0) restore_from_copy(what == 1);
+        }
+        constexpr std::array kEndings = {&BackupRun::run_from_old_disks,
+                                         &BackupRun::shorten_retention, &BackupRun::purge_topics};
+        if (failure_.empty()) (this->*kEndings.at(random_.below(kEndings.size())))();
+        return {world_.trace_hash(), world_.events(),
+                std::chrono::duration<double>(world_.now()).count(), failure_};
+    }
+
+private:
+    using Action = Task<Status> (BackupRun::*)(client::Client&, std::string);
+
+    void configure(RecoveryNode& node, SimBucket& bucket, const std::string& voters) {
+        node.serve_with_store(bucket, static_cast<uint32_t>(random_.between(1, 2)));
+        node.set("controller.quorum.voters", voters);
+        node.set("remote.log.manager.task.interval.ms", "1000");
+        node.set("rlmm.config.remote.log.metadata.topic.num.partitions", "2");
+        node.set("log.cleaner.backoff.ms", "2000");
+        node.set("replica.lag.time.max.ms", "5000");
+    }
+    void found_cluster() {
+        laptop_.start();
+        store_.bytes_per_second = random_.between(100'000, 1'000'000);
+        const int32_t count = random_.below(2) == 0 ? 1 : 3;
+        for (int32_t id = 1; id <= count; ++id) {
+            RecoveryNode& node = nodes_.emplace_back(world_, id, true, bug_);
+            configure(node, store_,
+                      count == 1 ? "1@node-1:9093" : "1@node-1:9093,2@node-2:9093,3@node-3:9093");
+            node.set("log.retention.ms", "-1");
+            node.set("ottla.backup.retention.ms", std::to_string(kBackupRetention / 1ms));
+            brokers_.push_back({fmt::format("node-{}", id), 9092});
+        }
+        configure(drill_, copy_, "9@node-9:9093");
+        drill_.set("log.retention.ms", "1");
+        wait(5s);
+        for (const char* const topic : kBackupTopics) insist(&BackupRun::create, topic, brokers_);
+    }
+
+    void violate(const std::string& what) {
+        if (failure_.empty()) failure_ = what;
+    }
+    void wait(Duration span) {
+        for (const Duration end = world_.now() + span; world_.now() < end;) {
+            for (RecoveryNode& node : nodes_) {
+                node.supervise();
+                node.start();
+            }
+            world_.run_for(std::min<Duration>(1s, end - world_.now()));
+        }
+    }
+
+    // What clients do.
+
+    Task<Status> connect_and(Action action, std::string topic, std::vector<Endpoint> brokers) {
+        client::Client client(laptop_.ports(0), std::move(brokers));
+        const Status done = co_await (this->*action)(client, std::move(topic));
+        co_await client.close();
+        co_return done;
+    }
+    Status attempt(Action action, const std::string& topic, const std::vector<Endpoint>& brokers) {
+        return sim::run(world_, laptop_.runtime(0), connect_and(action, topic, brokers));
+    }
+    void insist(Action action, const std::string& topic, const std::vector<Endpoint>& brokers) {
+        Status done;
+        for (int attempts = 0; attempts < 10; ++attempts) {
+            done = attempt(action, topic, brokers);
+            if (done) return;
+            wait(2s);
+        }
+        violate(fmt::format("liveness: a request about {} fails: {}", topic, done.error().detail));
+    }
+    [[nodiscard]] Instant deadline() const { return laptop_.runtime(0).now() + 3s; }
+    Task<Status> create(client::Client& client, std::string topic) {
+        protocol::CreateTopicsRequest request;
+        request.topics.push_back({topic,
+                                  1,
+                                  static_cast<int16_t>(nodes_.size()),
+                                  {},
+                                  {{"cleanup.policy", "compact"}, {"segment.ms", "3000"}}});
+        if (topic.ends_with("archive"))
+            request.topics[0].configs = {{"remote.storage.enable", "true"},
+                                         {"local.retention.ms", "1"}};
+        CO_TRY(client::Connection * connection, co_await client.any(deadline()));
+        CO_TRY(const auto response, co_await connection->call(std::move(request), deadline()));
+        co_return response.topics.at(0).error_code == 0 ? Status()
+                                                        : fail(ErrorCode::invalid_request);
+    }
+    Task<Status> expire(client::Client& client, std::string topic) {
+        protocol::IncrementalAlterConfigsRequest request;
+        request.resources.push_back({2, topic, {{"retention.ms", 0, "1"}}});
+        CO_TRY(client::Connection * connection, co_await client.any(deadline()));
+        CO_TRY_STATUS(co_await connection->call(std::move(request), deadline()));
+        co_return Status();
+    }
+    Task<Status> purge(client::Client& client, std::string topic) {
+        protocol::DeleteTopicsRequest request;
+        request.topics.emplace_back().name = topic;
+        CO_TRY(client::Connection * connection, co_await client.any(deadline()));
+        CO_TRY(const auto deleted, co_await connection->call(request, deadline()));
+        request = {.ottla_purge = {deleted.responses.at(0).topic_id}};
+        CO_TRY_STATUS(co_await connection->call(request, deadline()));
+        saved_.erase(topic);
+        co_return Status();
+    }
+    /// Each record that counts has its own key. The others give the cleaner work.
+    Task<Status> produce(client::Client& client, std::string topic) {
+        CO_TRY_STATUS(co_await client.topic(topic, false, deadline()));
+        const std::string value = fmt::format("<{} {}>", topic, ++serial_);
+        const uint64_t padding = random_.below(10) == 0 ? 80'000 : 500;
+        client::Producer producer(client, {.request_timeout = 2s});
+        std::vector<client::RecordToSend> records{{value, value},
+                                                  {"padding", std::string(padding, 'x')}};
+        CO_TRY(const Offset offset, co_await producer.append(topic, 0, records, deadline()));
+        written_[topic][offset] = value;
+        co_return Status();
+    }
+    Task<Status> read(client::Client& client, std::string topic) {
+        const std::vector<TopicPartition> partition{{topic, PartitionIndex{0}}};
+        CO_TRY(const auto ends,
+               co_await client::offsets_at(client, partition, client::kLogEnd, deadline()));
+        client::Consumer consumer(client, topic);
+        CO_TRY_STATUS(co_await consumer.start(client::StartAt::earliest, deadline()));
+        for (const Instant end = deadline() + 60s;
+             consumer.positions().at(0) < ends.begin()->second;) {
+            if (deadline() > end)
+                co_return fail(ErrorCode::request_timed_out, "its records cannot be read");
+            CO_TRY(const auto records, co_await consumer.poll(500ms));
+            for (const client::ConsumedRecord& record : records) {
+                if (record.key == record.value) found_[topic][record.offset] = *record.value;
+            }
+        }
+        co_return Status();
+    }
+
+    void work(uint64_t steps) {
+        for (; steps > 0; --steps) {
+            const uint64_t what = random_.below(16);
+            if (what == 0) nodes_[random_.below(nodes_.size())].cut_power();
+            if (what == 1)
+                store_.faults = {
+                    .slow = 50'000, .refused = 50'000, .lost = 10'000, .garbled = 50'000};
+            if (what == 2) store_.faults = {};
+            (void)attempt(&BackupRun::produce, kBackupTopics.at(random_.below(4)), brokers_);
+            wait(std::chrono::milliseconds(random_.between(1, 800)));
+        }
+    }
+    /// Longer than a lost request takes to time out.
+    void settle() {
+        store_.faults = {};
+        wait(35s);
+        saved_ = written_;
+    }
+
+    // What happens to the cluster.
+
+    void check_contents(const std::vector<Endpoint>& brokers) {
+        wait(5s);  // For retention to act.
+        found_.clear();
+        for (const char* const topic : kBackupTopics) {
+            if (saved_.contains(topic)) insist(&BackupRun::read, topic, brokers);
+            for (const auto& [offset, value] : written_[topic]) {
+                const auto found = found_[topic].find(offset);
+                const bool was_saved = saved_.contains(topic) && saved_.at(topic).contains(offset);
+                if (found != found_[topic].end() ? found->second != value : was_saved)
+                    violate(fmt::format("deletion: {} at offset {} is gone without a decision",
+                                        value, offset.value()));
+            }
+        }
+    }
+    Status drill(app::restore::PointChoice point) {
+        TRY_STATUS(drill_.restore({.point = point,
+                                   .brokers = {kDrillNode},
+                                   .is_forced = true,
+                                   .beginning = raft::Beginning::with_others},
+                                  point.at.has_value()));
+        drill_.start();
+        check_contents({{"node-9", 9092}});
+        drill_.kill();
+        return {};
+    }
+    void expect_success(const Status& restored) {
+        if (!restored) violate("liveness: a restore stops: " + restored.error().detail);
+    }
+    void restore_from_copy(bool is_gradual) {
+        copy_.objects = store_.objects;
+        if (!is_gradual) return expect_success(drill({}));
+        // In the order of the keys, from a random one on and around.
+        const auto start = static_cast<int64_t>(random_.below(copy_.objects.size()));
+        const std::string first = std::next(copy_.objects.begin(), start)->first;
+        const size_t count = std::exchange(copy_.objects, {}).size();
+        for (const auto& [from, to] :
+             {std::pair<std::string, std::string>(first, "~"), {"", first}}) {
+            for (auto at = store_.objects.lower_bound(from);
+                 at != store_.objects.end() && at->first < to;) {
+                const std::string key = copy_.objects.insert(*at).first->first;
+                if (random_.below(count) < 8) work(1);
+                at = store_.objects.upper_bound(key);
+            }
+        }
+        const Status restored = drill({});
+        if (!restored) world_.note("operator: the copy is refused: " + restored.error().detail);
+    }
+    void lose_all_disks() {
+        for (RecoveryNode& node : nodes_) node.cut_power();
+        store_.faults = {};
+        world_.run_for(40s);  // For the requests that are still on their way.
+        for (RecoveryNode& node : nodes_) {
+            node.set("log.retention.ms", "1");
+            expect_success(node.restore({.beginning = raft::Beginning::with_others}, false));
+        }
+        if (!failure_.empty()) return;
+        check_contents(brokers_);
+        saved_ = written_ = found_;
+    }
+    void run_from_old_disks() {
+        std::vector<DiskCopy> disks;
+        for (RecoveryNode& node : nodes_) {
+            node.cut_power();
+            disks.push_back(node.copy_disk(true));
+        }
+        wait(10s);
+        work(random_.between(4, 20));
+        settle();
+        const WallTime before = laptop_.runtime(0).wall_time();
+        for (size_t i = 0; i < nodes_.size(); ++i) nodes_[i].replace_disk(disks[i]);
+        wait(std::chrono::seconds(random_.between(1, 10)));
+        work(random_.below(30));
+        written_ = saved_;
+        store_.faults = {};
+        wait(2 * kBackupRetention);
+        copy_.objects = store_.objects;
+        if (!drill({})) expect_success(drill({.at = before}));
+    }
+    void shorten_retention() {
+        settle();
+        const WallTime before = laptop_.runtime(0).wall_time();
+        insist(&BackupRun::expire, "archive", brokers_);
+        wait(kBackupRetention / 2);
+        copy_.objects = store_.objects;
+        expect_success(drill({.at = before}));
+        wait(2 * kBackupRetention);
+        expect_no_object_with("<archive ");
+    }
+    void purge_topics() {
+        settle();
+        const WallTime before = laptop_.runtime(0).wall_time();
+        for (const char* const topic : {"purged-archive", "purged-table"})
+            insist(&BackupRun::purge, topic, brokers_);
+        wait(kBackupRetention / 2);
+        expect_no_object_with("<purged-");
+        copy_.objects = store_.objects;
+        expect_success(drill({.at = before}));
+    }
+    /// An upload that has failed or was cut off may leave an orphan, but has no manifest.
+    void expect_no_object_with(std::string_view text) {
+        for (const auto& [key, object] : store_.objects) {
+            const bool counts =
+                key.starts_with(".ottla/") ||
+                store_.objects.contains(key.substr(0, key.rfind('.')) + ".rsm-manifest");
+            if (counts && object.bytes.text().contains(text))
+                violate(fmt::format("liveness: {} still has a record {}", key, text));
+        }
+    }
+
+    std::string bug_;
+    World world_;
+    Random random_;
+    Process& laptop_;
+    SimBucket store_{world_};
+    SimBucket copy_{world_};
+    RecoveryNode drill_;
+    std::deque<RecoveryNode> nodes_;
+    std::vector<Endpoint> brokers_;
+    Contents written_;
+    /// Those that have had time to reach the backup.
+    Contents saved_;
+    Contents found_;
+    uint64_t serial_ = 0;
+    std::string failure_;
+};
+
+}  // namespace
+
+ScenarioOutcome run_backup_scenario(const ScenarioOptions& options) {
+    return BackupRun(options).run();
+}
+
+}  // namespace ottla::sim
