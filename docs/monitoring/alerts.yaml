@@ -94,6 +94,30 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} does not upload {{ $value }} partition(s), so they fill the disks"
+      - alert: OttlaRestorePointOld
+        expr: ottla_backup_point_age_seconds > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has seen no new restore point for {{ $value | humanizeDuration }}"
+      - alert: OttlaBackupLags
+        expr: ottla_backup_lag_seconds{source="copy"} > 900 or ottla_backup_lag_seconds{source="segments"} > 86400
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backup lacks records of {{ $labels.instance }} that are {{ $value | humanizeDuration }} old"
+      - alert: OttlaRestorePointHeld
+        expr: ottla_backup_held_points > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} has lost something that a restore point still has"
+      - alert: OttlaRetentionPaused
+        expr: ottla_remote_retention_paused > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} applies no retention to tiered and compacted topics"
       - alert: OttlaBalancerBlocked
         expr: ottla_balancer_blocked > 0
         for: 30m

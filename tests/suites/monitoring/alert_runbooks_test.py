@@ -4,12 +4,14 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import struct
 import subprocess
 import tempfile
 import time
+import types
 import unittest
 
 import tiered
@@ -270,6 +272,41 @@ class Runbooks(unittest.TestCase):
         wait_until(lambda: total(node, "ottla_remote_pending_upload_segments") == 0
                    and total(node, "ottla_remote_stalled_partitions") == 0)
         recording.record(4)
+        recording.expect_quiet(*alerts)
+
+    def test_the_backup_falls_behind_and_a_node_starts_from_an_old_disk(self):
+        store = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "store")
+        store.mkdir()
+        node = self.enterContext(NodeWithClock(*tiered.FAST, f"ottla.remote.storage={store}"))
+        tiered.create(node, "t", ["cleanup.policy=compact"])
+        plain = types.SimpleNamespace(address=node.address, port=node.port, process=True,
+                                      command=lambda: Broker.command(node))
+        tiered.wait_for_backup(plain, "t")
+        node.stop()
+        shutil.copytree(node.data, node.data + ".old")
+        node.start()
+        tiered.produce(node, "t", ["x"], "--key", "k")
+        tiered.wait_for_backup(plain, "t")
+        tiered.lose_disks(node)
+        shutil.move(node.data + ".old", node.data)
+        node.start()
+        recording = self.watch(node)
+        cli(node, "config", "alter", "brokers", "--set", "ottla.remote.retention.paused=true")
+        wait_until(lambda: total(node, "ottla_backup_held_points") == 1)
+        unmounted = store.rename(store.with_name("unmounted"))
+        tiered.produce(node, "t", ["x", "y"], "--key", "k")
+        node.clock.set(1000)
+        gauges = ["ottla_backup_lag_seconds", "ottla_backup_held_points", "ottla_remote_retention_paused"]
+        wait_until(lambda: total(node, gauges[0]) > 900)
+        recording.record(62)
+        alerts = ["OttlaRestorePointOld", "OttlaBackupLags", "OttlaRestorePointHeld", "OttlaRetentionPaused"]
+        for alert in alerts:
+            recording.expect(alert)
+        unmounted.rename(store)
+        tiered.restore(plain, "--release", "now")
+        cli(node, "config", "alter", "brokers", "--set", "ottla.remote.retention.paused=false")
+        wait_until(lambda: not any(total(node, gauge) for gauge in gauges))
+        recording.record(2)
         recording.expect_quiet(*alerts)
 
     def test_no_broker_is_left_for_a_lost_replica(self):

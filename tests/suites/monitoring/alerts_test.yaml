@@ -90,6 +90,39 @@ tests:
             exp_annotations: {summary: "a does not upload 3 partition(s), so they fill the disks"}
   - interval: 1m
     input_series:
+      - series: 'ottla_backup_point_age_seconds{instance="a"}'
+        values: '3600x70'
+      - series: 'ottla_backup_lag_seconds{instance="a",source="copy"}'
+        values: '3600x70'
+      - series: 'ottla_backup_held_points{instance="a"}'
+        values: '1x70'
+      - series: 'ottla_remote_retention_paused{instance="a"}'
+        values: '1x70'
+      - series: 'ottla_backup_lag_seconds{instance="a",source="segments"}'
+        values: '3600x70'
+    alert_rule_test:
+      - eval_time: 65m
+        alertname: OttlaRestorePointOld
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "a has seen no new restore point for 1h 0m 0s"}
+      - eval_time: 65m
+        alertname: OttlaBackupLags
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, source: copy}
+            exp_annotations: {summary: "The backup lacks records of a that are 1h 0m 0s old"}
+      - eval_time: 65m
+        alertname: OttlaRestorePointHeld
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations: {summary: "The cluster of a has lost something that a restore point still has"}
+      - eval_time: 65m
+        alertname: OttlaRetentionPaused
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "a applies no retention to tiered and compacted topics"}
+  - interval: 1m
+    input_series:
       - series: 'ottla_balancer_blocked{instance="a",goal="repair"}'
         values: '1x40'
     alert_rule_test:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An HTTP proxy in front of an S3 server on loopback, which delays, fails, cuts and corrupts requests."""
+"""An HTTP proxy in front of an S3 server on loopback, which slows, denies, fails, cuts and corrupts requests."""
 
 import collections
 import contextlib
@@ -7,10 +7,13 @@ import http.client
 import http.server
 import random
 import threading
+import time
 
 from free_ports import free_port
 
 PASSING_FAULTS = ("slow_down", "reset", "lost_response", "cut_response", "flipped_upload")
+DENIED = b"<Error><Code>AccessDenied</Code><Message>not authorized to perform: kms:Decrypt</Message></Error>"
+PIECE_BYTES = 16384
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -33,12 +36,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.send_header(name, value)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(body[: len(body) // 2] if is_cut else body)
+        for start, size in self.server.pieces(len(body) // 2 if is_cut else len(body)):
+            self.wfile.write(body[start : start + size])
 
     def forward(self):
         proxy = self.server
         size = int(self.headers.get("Content-Length", 0))
-        body = self.rfile.read(size)
+        body = b"".join(self.rfile.read(piece) for _, piece in proxy.pieces(size))
+        operation = "LIST" if "list-type" in self.path else self.command
+        proxy.counts.update({operation: 1, "sent": len(body)})
+        if operation in proxy.denied:
+            return self.respond(403, [], DENIED)
+        if operation in proxy.unsupported:
+            return self.respond(501, [], b"<Error><Code>NotImplemented</Code></Error>")
         fault = proxy.random.choice(proxy.faults) if proxy.random.random() < proxy.fault_rate else None
         proxy.counts.update(["requests", fault])
         proxy.is_up.wait()  # A write that hangs here happens late, even if its sender has gone.
@@ -61,7 +71,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if fault != "lost_response":
             self.respond(response.status, response.getheaders(), content, is_cut=fault == "cut_response")
 
-    do_GET = do_PUT = do_POST = forward
+    do_GET = do_PUT = do_POST = do_DELETE = forward
 
 
 class FaultyProxy(http.server.ThreadingHTTPServer):
@@ -75,9 +85,22 @@ class FaultyProxy(http.server.ThreadingHTTPServer):
         self.upstream_port, self.delay = upstream_port, delay
         self.faults, self.fault_rate, self.random = PASSING_FAULTS, 0.0, random.Random(1)
         self.counts = collections.Counter()
+        self.denied, self.unsupported = set(), set()
+        self.bytes_per_second, self.link_free_at, self.link = 0, 0.0, threading.Lock()
         self.is_up, self.closed = threading.Event(), threading.Event()
         self.is_up.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def pieces(self, size):
+        """(start, size) of each piece of a body, at the pace of the link that all connections share."""
+        step = PIECE_BYTES if self.bytes_per_second else size + 1
+        for start in range(0, size, step):
+            piece = min(step, size - start)
+            if rate := self.bytes_per_second:
+                with self.link:
+                    due = self.link_free_at = max(self.link_free_at, time.monotonic()) + piece / rate
+                self.closed.wait(due - time.monotonic())
+            yield start, piece
 
     def __exit__(self, *_):
         self.closed.set()

@@ -14,6 +14,7 @@ from faulty_proxy import PASSING_FAULTS, FaultyProxy
 from harness import Broker, cli, run
 from ledger import Ledger, read_committed
 from local_cluster import ask, wait_until
+from metrics_test import Observed
 from tiered import (
     FAST,
     FIRST_NOT_UPLOADED,
@@ -51,7 +52,7 @@ class OnS3(unittest.TestCase):
         self.settings = seaweed.settings(self.proxy.url, self.prefix)
 
     def broker(self, *settings):
-        return self.enterContext(Broker(*FAST, *self.settings, *settings))
+        return self.enterContext(Observed(*FAST, *self.settings, *settings))
 
     def filled_broker(self, *settings):
         node = self.broker(*settings)
@@ -214,6 +215,10 @@ class Access(OnS3):
         self.enterContext(unittest.mock.patch.dict(os.environ, variables))
         with Broker(*FAST, *self.settings) as node:
             wait_until(lambda: "certificate" in doctor(node))
+        os.link(f"{folder}/certificate", f"{folder}/certificate.pem")
+        run("openssl", "rehash", folder)
+        with unittest.mock.patch.dict(os.environ, SSL_CERT_DIR=folder):
+            self.assertIn(b"it has no backup", restore(node, "--list", check=False).stderr)
         os.environ["AWS_CA_BUNDLE"] = f"{folder}/certificate"
         proxy.counts.clear()
         node = self.filled_broker()

@@ -27,13 +27,13 @@ def peak_memory(node):
     return int(re.search(r"VmHWM:\s+(\d+)", status)[1]) * 1024
 
 
-def events(topic_id, number):
+def events(topic_id, number, **update):
     """Of a finished copy of the segment that has only this offset."""
     name = {"topic_id_partition": {"name": "t", "id": uuid.UUID(bytes=topic_id)}, "id": uuid.UUID(int=number + 2)}
     segment = {"start_offset": number, "end_offset": number, "segment_leader_epochs": [{"offset": number}]}
     started = {"remote_log_segment_id": name, "segment_size_in_bytes": 100, **segment}
     yield b"\1\0\0" + Codec("RemoteLogSegmentMetadataRecord", 0).encode(started)
-    finished = {"remote_log_segment_id": name, "remote_log_segment_state": 1}
+    finished = {"remote_log_segment_id": name, "remote_log_segment_state": 1, **update}
     yield b"\1\1\0" + Codec("RemoteLogSegmentMetadataUpdateRecord", 0).encode(finished)
 
 

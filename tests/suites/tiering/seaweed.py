@@ -2,6 +2,7 @@
 """SeaweedFS as an S3 server on loopback. Importing this module removes all AWS variables from the environment
 and turns the instance metadata service off, so no node that a test starts can use a real account."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -92,6 +93,15 @@ class Seaweed:
     def put(self, key, content):
         url = f"{self.url}/{BUCKET}/{urllib.parse.quote(key)}"
         curl("-X", "PUT", "-H", "content-type: application/octet-stream", "--data-binary", "@-", url, stdin=content)
+
+    def delete(self, key):
+        curl("-X", "DELETE", f"{self.url}/{BUCKET}/{urllib.parse.quote(key)}")
+
+    def copy(self, source, target):
+        """Of the objects with a prefix, those that do not vanish meanwhile."""
+        for key in self.keys(source):
+            with contextlib.suppress(subprocess.CalledProcessError):
+                self.put(target + key.removeprefix(source), self.get(key))
 
     def keys(self, prefix):
         """Of the first page, sorted."""

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The backup in the remote store can be restored at each step of a rolling upgrade, and of the way back."""
+
+import os
+import pathlib
+import tempfile
+import unittest
+
+import old_release
+from harness import OTTLA, Broker, cli
+from local_cluster import states, wait_until
+from tiered import (
+    FAST,
+    consume,
+    create,
+    doctor,
+    lose_disks,
+    orphans,
+    produce,
+    restore,
+    three_nodes,
+    wait_for_backup,
+)
+
+OLD = os.environ["OTTLA_OLD"]
+INHERITING = ["remote.storage.enable=true", "local.retention.ms=1"]
+
+
+def use(node, program):
+    node.command = lambda: [program, *type(node).command(node)[1:]]
+    return node
+
+
+@unittest.skipUnless(old_release.RELEASE == "0.3.0", "its backup has heads instead of restore points")
+class Backup(unittest.TestCase):
+    def setUp(self):
+        self.store = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.setting = f"ottla.remote.storage={self.store}"
+        self.lines = []
+
+    def write(self, target, partitions):
+        if not self.lines:
+            create(target, "t", INHERITING, partitions)
+            create(target, "table", ["cleanup.policy=compact"], partitions)
+        for partition in range(partitions):
+            self.lines.append(f"{len(self.lines):03}")
+            for topic in ("t", "table"):
+                produce(target, topic, self.lines[-1:], "--key", self.lines[-1], "--partition", str(partition))
+        wait_for_backup(target, "t", "table")
+
+    def assert_has_all(self, node):
+        self.assertEqual([sorted(consume(node, topic)) for topic in ("t", "table")], [self.lines] * 2)
+
+    def rehearse(self):
+        drill = Broker(*FAST, self.setting)
+        restore(drill, "--rehearse")
+        with drill:
+            self.assert_has_all(drill)
+
+    def test_each_step_has_a_backup_and_the_old_one_expires(self):
+        cluster = three_nodes(self.setting)
+        for node in cluster.nodes:
+            use(node, OLD)
+        self.write(self.enterContext(cluster), 3)
+        for index, program in ((1, OTTLA), (1, OLD), (2, OTTLA), (0, OTTLA), (1, OTTLA)):
+            use(cluster.nodes[index], program).restart("stop")
+            wait_until(lambda: set(states(cluster).values()) == {"good"})
+            cli(cluster, "topic", "elect-leaders")
+            self.write(cluster, 3)
+            self.rehearse()
+        cli(cluster, "config", "alter", "brokers", "--set", "ottla.backup.retention.ms=0")
+        wait_until(lambda: not any((self.store / ".ottla" / name).exists() for name in ("metadata", "partitions")))
+        cli(cluster, "config", "alter", "brokers", "--set", "ottla.backup.retention.ms=60000")
+        self.rehearse()
+
+    def test_an_old_backup_without_a_head_or_a_retention_loses_nothing(self):
+        node = self.enterContext(use(Broker(*FAST, self.setting, "log.retention.ms=-1"), OLD))
+        self.write(node, 1)
+        lose_disks(node)
+        [folder] = self.store.glob("t-*")
+        for head in self.store.glob(f".ottla/partitions/{folder.name[2:]}/0/*.head"):
+            head.unlink()
+        before = [path for path in self.store.rglob("*") if path.is_file()]
+        use(node, OTTLA).overrides += ["log.retention.ms=1", "ottla.backup.retention.ms=0"]
+        self.assertIn(b"retention is paused", restore(node).stderr)
+        node.start()
+        self.write(node, 1)
+        node.restart("kill")
+        self.write(node, 1)
+        orphans(node, "--older-than", "now", "--unknown-topics")
+        self.assert_has_all(node)
+        self.assertTrue(all(path.exists() for path in before))
+        self.assertIn("is paused", doctor(node))
+        cli(node, "config", "alter", "brokers", "--set", "ottla.remote.retention.paused=false")
+        wait_until(lambda: not folder.exists())
