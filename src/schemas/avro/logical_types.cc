@@ -27,6 +27,18 @@ bool is_big_decimal(std::string_view bytes) {
     return std::in_range<int32_t>(take_zigzag(bytes).value_or(INT64_MAX)) && bytes.empty();
 }
 
+/// Such as "$12.50" or "12,5 EUR".
+bool is_text_with_fraction(std::string_view bytes) {
+    constexpr std::string_view kDigits = "0123456789";
+    if (std::ranges::any_of(bytes, [](char c) { return c < ' ' || c > '~'; })) return false;
+    for (size_t i = 1; i + 1 < bytes.size(); ++i) {
+        if ((bytes[i] == '.' || bytes[i] == ',') && kDigits.contains(bytes[i - 1]) &&
+            kDigits.contains(bytes[i + 1]))
+            return true;
+    }
+    return false;
+}
+
 bool fits_precision(const Type& type, std::string_view bytes) {
     if (is_short_decimal(type)) {
         const std::optional<std::string> number = decimal_to_number(type, bytes);
@@ -51,16 +63,20 @@ std::optional<std::string> expected_instead(const Type& type, std::string_view b
         return "a UUID";
     if (type.kind == Kind::bytes && type.logical_type == "big-decimal" && !is_big_decimal(bytes))
         return "the bytes of a big-decimal";
-    if (type.precision == 0 || (fits_precision(type, bytes) && !looks_like_amount(bytes)))
-        return std::nullopt;
+    if (type.precision == 0) return std::nullopt;
+    // A fixed type has no other spelling of its bytes, and few texts have its size.
+    const bool is_text =
+        type.kind == Kind::fixed ? is_text_with_fraction(bytes) : looks_like_amount(bytes);
+    if (!is_text && fits_precision(type, bytes)) return std::nullopt;
     return fmt::format("a decimal of precision {} and scale {}, as {}its bytes", type.precision,
                        type.scale, is_short_decimal(type) ? "a number without quotes or as " : "");
 }
 
 bool looks_like_amount(std::string_view bytes) {
     if (bytes.size() < 3) return false;
-    if (bytes[0] == '-' || bytes[0] == '+') bytes.remove_prefix(1);
-    const std::string_view allowed = bytes.size() < 4 ? "0123456789." : "0123456789.,eE+-";
+    if (is_text_with_fraction(bytes) || bytes == "NaN" || bytes == "null") return true;
+    if (std::string_view("-+$ ").contains(bytes[0])) bytes.remove_prefix(1);
+    const std::string_view allowed = bytes.size() < 4 ? "0123456789.eE" : "0123456789.,eE+-";
     return bytes.find_first_not_of(allowed) == std::string_view::npos &&
            bytes.find_first_of("0123456789") <= 1 && bytes.back() >= '0' && bytes.back() <= '9';
 }

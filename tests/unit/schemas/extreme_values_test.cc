@@ -171,7 +171,8 @@ TEST_F(AvroValues, AValueOutsideItsLogicalTypeIsRefused) {
     const std::pair<std::string, const char*> cases[] = {
         {logical("bytes", "decimal", R"(,"precision":10,"scale":2)"),
          R"("12.50" "1.5" "-12" "" "hello" 1e8)"},
-        {logical("bytes", "decimal", R"(,"precision":38)"), R"("12.50" "1,250.00" "1E+3")"},
+        {logical("bytes", "decimal", R"(,"precision":38)"),
+         R"("12.50" "1,250.00" "1E+3" "$12.50" "12.5EUR" "1e3" "NaN")"},
         {logical("bytes", "decimal", R"(,"precision":1000)"), R"("12.50")"},
         {logical("fixed", "decimal", R"(,"name":"F","size":1,"precision":2)"),
          R"("d" "\u009c" 100)"},
@@ -186,6 +187,9 @@ TEST_F(AvroValues, AValueOutsideItsLogicalTypeIsRefused) {
                     << type << value;
         }
     }
+    const auto fixed = parse(logical("fixed", "decimal", R"(,"name":"F","size":4,"precision":9)"));
+    EXPECT_TRUE(fixed->from_json(R"("1234")", {}, Unions::wrapped));
+    EXPECT_FALSE(fixed->from_json(R"("1.50")", {}, Unions::wrapped));
     const auto decimal = parse(cases[0].first);
     EXPECT_EQ(round_trip(decimal, "32230.93", Unions::wrapped), R"("\u00001.5")");
     EXPECT_EQ(round_trip(decimal, R"("\u00001.5")", Unions::wrapped), R"("\u00001.5")");
