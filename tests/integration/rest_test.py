@@ -13,7 +13,7 @@ import time
 import unittest
 
 from console_client import SecuredCluster
-from harness import Broker, cli, free_port, run
+from harness import OTTLA, Broker, cli, free_port, run
 from local_cluster import LocalCluster, wait_until
 from registry_client import Http, avro, compact, with_listeners
 
@@ -154,6 +154,18 @@ class Records(unittest.TestCase):
             )
             cli(self.node, "produce", "small", "--key-separator", ":", stdin=b"1:true")
             self.assertEqual(waiting.result(), [True])
+
+
+class Ports(unittest.TestCase):
+    def test_the_port_of_another_listener_is_refused(self):
+        node = with_listeners(LocalCluster(1).nodes[0])
+        self.addCleanup(node.__exit__, None)
+        file = pathlib.Path(node.directory, "server.properties")
+        file.write_text("node.id=1")
+        for port in (node.port, node.port + 1, node.admin, node.registry.port, node.rest.port):
+            node.overrides[-1] = f"ottla.rest.listener=127.0.0.1:{port}"
+            done = run(OTTLA, "config", "check", file, *node.command()[2:], check=False)
+            self.assertEqual(done.returncode, int(port != node.rest.port), done)
 
 
 class Restarts(unittest.TestCase):
