@@ -12,6 +12,7 @@
 #include "config/node_facts.h"
 #include "features/tiering/read/pending_reads.h"
 #include "features/tiering/read/replica_starter.h"
+#include "features/tiering/store_audit.h"
 #include "features/tiering/write/deleted_topics.h"
 #include "features/tiering/write/tiered_replicas.h"
 #include "shard/metadata_view.h"
@@ -84,6 +85,7 @@ private:
     Task<Status> start() {
         background_.spawn(replicas_.run());
         background_.spawn(clean_up());
+        background_.spawn(audit_store(context_));
         co_return Status();
     }
     Task<Status> cancel_work() {
