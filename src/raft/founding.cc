@@ -74,7 +74,8 @@ std::optional<std::string> Founding::conflict(const Request& request,
         "This happens when a majority of the controllers starts with empty disks. Their nodes "
         "reject each other. {}, empty their log directories (what was written to the newer cluster "
         "is lost), and start them with ottla.allow.new.cluster=false and "
-        "ottla.votes.without.log=true",
+        "ottla.votes.without.log=true. But if the newer cluster comes from `ottla restore`, keep "
+        "it, and restore the nodes of the older one too",
         utc(own), other.id.value(), utc(other.founded_at), advice);
 }
 

@@ -109,7 +109,8 @@ Status add_partition(RestorePlan& plan, const remote::RemotePartition& name) {
 /// Takes the segments of each partition in the order of their starts.
 class Attacher {
 public:
-    Attacher(RestorePlan& plan, Attach attach) : plan_(plan), attach_(attach) {}
+    Attacher(RestorePlan& plan, Attach attach, std::optional<WallTime> loss_at)
+        : plan_(plan), attach_(attach), loss_at_(loss_at) {}
 
     Status take(const LaterSegment& later) {
         const remote::RemotePartition& name = later.name.partition;
@@ -155,9 +156,22 @@ private:
         return {};
     }
 
+    /// The other history may upload before the loss is noticed. It begins with offsets that the log has.
+    bool is_after_loss(const RestoredPartition& partition, const remote::RemoteSegment& segment) {
+        constexpr int64_t kMaxUnnoticedMs = 120'000;
+        if (!loss_at_) return false;
+        WallTime& since = other_since_.emplace(partition.id(), *loss_at_).first->second;
+        if (!partition.segments.empty() && segment.start < partition.head.end &&
+            segment.event_time > partition.segments.back().event_time &&
+            segment.event_time.value() > loss_at_->value() - kMaxUnnoticedMs)
+            since = std::min(since, segment.event_time);
+        return segment.event_time >= since;
+    }
+
     Status extend(RestoredPartition& partition, const LaterSegment& later) {
         const remote::RemoteSegment& segment = later.segment;
         remote::PartitionBackup& head = partition.head;
+        const bool is_other = is_after_loss(partition, segment);
         const bool was_given_up = segment.event_time < head.history_start;
         if ((was_given_up && attach_ != Attach::all) ||
             segment.end <= point_ends_.emplace(partition.id(), head.end).first->second)
@@ -166,6 +180,8 @@ private:
         std::string_view why;
         if (attach_ == Attach::none) {
             why = "were uploaded after the restore point";
+        } else if (is_other) {
+            why = "are of the history after the loss";
         } else if (!partition.segments.empty() && lineage.shared_end(partition.segments.back()) <
                                                       std::min(head.end, segment.end)) {
             why = "are of a conflicting history";
@@ -184,6 +200,8 @@ private:
 
     RestorePlan& plan_;
     const Attach attach_;
+    const std::optional<WallTime> loss_at_;
+    std::map<remote::PartitionId, WallTime> other_since_;
     std::map<remote::PartitionId, Offset> point_ends_;
     std::map<remote::RemotePartition, Abandoned> abandoned_;
 };
@@ -193,7 +211,8 @@ private:
 Task<Status> attach_later_segments(remote::BackupStore& store,
                                    const StoreIndex& index,
                                    RestorePlan& plan,
-                                   Attach attach) {
+                                   Attach attach,
+                                   std::optional<WallTime> loss_at) {
     std::vector<LaterSegment> later = find_unlisted(index, plan);
     auto describe = [&](size_t i) { return describe_if_whole(store, later[i]); };
     CO_TRY_STATUS(co_await fan_out(store.runtime(), later.size(), kParallelReads, describe));
@@ -204,7 +223,7 @@ Task<Status> attach_later_segments(remote::BackupStore& store,
     std::ranges::sort(later, {}, [](const LaterSegment& one) {
         return std::tuple(one.segment.start, one.segment.event_time, one.segment.id);
     });
-    Attacher attacher(plan, attach);
+    Attacher attacher(plan, attach, loss_at);
     for (const LaterSegment& one : later) CO_TRY_STATUS(attacher.take(one));
     attacher.finish();
     co_return Status();

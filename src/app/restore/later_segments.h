@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "app/restore/point_reader.h"
 
@@ -19,10 +20,12 @@ enum class Attach : uint8_t {
     all,
 };
 
-/// What it does not attach, it describes in `plan.abandoned`.
+/// What it does not attach, it describes in `plan.abandoned`. `loss_at`: when the cluster first noticed
+/// that it had gone back, after the point. Old disks repeat leader epochs, so only the time tells that history apart.
 Task<Status> attach_later_segments(remote::BackupStore& store,
                                    const StoreIndex& index,
                                    RestorePlan& plan,
-                                   Attach attach);
+                                   Attach attach,
+                                   std::optional<WallTime> loss_at);
 
 }  // namespace ottla::app::restore

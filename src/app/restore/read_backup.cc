@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "base/settings/topic.h"
 #include "config/internal_topic_names.h"
 #include "metadata/effective_settings.h"
+#include "metadata/extensions.h"
 #include "ottla/fan_out.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
@@ -142,7 +144,30 @@ private:
         const Attach usual = choice_.at ? Attach::none : Attach::continuing;
         const Attach which = choice_.reattaches ? Attach::all : usual;
         if (which == Attach::none && choice_.is_rehearsal) co_return Status();
-        co_return co_await attach_later_segments(store_, points_.index(), plan, which);
+        CO_TRY(const auto loss_at, co_await first_loss_after(plan.point));
+        if (choice_.at && choice_.reattaches && metadata::has_schema_registry(plan.image))
+            context_.warn(
+                "schemas that were registered after the restore point do not come back, although "
+                "reattached records may use them");
+        co_return co_await attach_later_segments(store_, points_.index(), plan, which, loss_at);
+    }
+
+    Task<Result<std::optional<WallTime>>> first_loss_after(remote::BackupName point) {
+        remote::PointList later = points_.index().points;
+        std::erase_if(later.points, [&point](const auto& one) {
+            return one.first <= point || one.first.generation != point.generation;
+        });
+        std::set<WallTime> times;
+        if (const auto held = later.held.lower_bound(point); held != later.held.end()) {
+            const auto next = later.points.upper_bound(*held);
+            if (next != later.points.end()) times.insert(next->first.time);
+        }
+        // The hold may have been released, and the point after it may have expired.
+        CO_TRY(const remote::RestorePointPtr last, co_await store_.read_newest_point(later));
+        for (const auto& [id, backup] : last ? last->partitions : remote::PartitionBackups()) {
+            if (backup->history_start > point.time) times.insert(backup->history_start);
+        }
+        co_return times.empty() ? std::nullopt : std::optional(*times.begin());
     }
 
     /// The newest whole point, unless that gives up far more than the damage of the newest.

@@ -151,6 +151,10 @@ Result<std::optional<WallTime>> take_time(Arguments& arguments, std::string_view
     const WallTime now{std::chrono::system_clock::now().time_since_epoch() /
                        std::chrono::milliseconds(1)};
     TRY(const int64_t time, parse_time_bound(option, *text, now));
+    constexpr int64_t kMaxClockSkewMs = 600'000;
+    if (option == "--at" && time - kMaxClockSkewMs > now.value())
+        return usage_error(fmt::format("--at {} is in the future; a time without a zone is UTC",
+                                       format_date_time(WallTime{time})));
     return WallTime{time};
 }
 

@@ -77,7 +77,9 @@ Task<Result<Offset>> LogRestorer::write(RestoredPartition& partition,
     }
     if (metadata::is_registry_topic(plan_.image, partition.name.topic)) {
         BatchBuilder builder(codecs_, {.base_offset = head.end, .leader_epoch = partition.epoch});
-        schema_ids_.append_gaps(builder, plan_.time);
+        schema_ids_.append_gaps(
+            builder, plan_.time,
+            std::max(plan_.last_point.generation, plan_.point.generation) - plan_.point.generation);
         CO_TRY(Buffer batch, builder.finish());
         CO_TRY_STATUS(co_await log.append(std::move(batch)));
     }

@@ -62,7 +62,8 @@ private:
                co_await node::LogDirectories::open(
                    ports_, node_, broker::storage_settings(node_.settings, node_)));
         if (!locked->are_new()) {
-            if (options_.ignores_formatted) co_return Status();
+            // They may be a copy of the live cluster's, which would write to the store.
+            if (options_.ignores_formatted && !options_.point.is_rehearsal) co_return Status();
             co_return fail(ErrorCode::already_exists,
                            fmt::format("the log directories of node {} are already formatted; a "
                                        "restore needs empty ones",
@@ -88,7 +89,12 @@ private:
         }
         CO_TRY(const uint32_t generation, co_await take_ownership());
         CO_TRY_STATUS(co_await write_first_report(generation));
-        CO_TRY_STATUS(co_await directories.write(context_, plan_));
+        const Status written = co_await directories.write(context_, plan_);
+        if (!written)
+            context_.warn(
+                "this restore has taken the store over; another one with other options needs "
+                "--force");
+        CO_TRY_STATUS(written);
         CO_TRY(const auto owner, co_await store_.read_owner());
         if (!owner || owner->id != plan_.id)
             co_return fail(ErrorCode::policy_violation,

@@ -125,6 +125,10 @@ void finish_plan(RestorePlan& plan) {
         if (!partition.segments.empty())
             described =
                 std::max<int64_t>(described, partition.segments.back().epochs.back().epoch.value());
+        // An earlier restore of the same point has used epochs too.
+        const metadata::TopicPtr last = plan.last_image.topic(partition.name.topic_id);
+        if (const auto* const same = last ? last->partition(partition.name.index) : nullptr)
+            described = std::max<int64_t>(described, same->leader_epoch.value());
         partition.epoch =
             LeaderEpoch{static_cast<int32_t>(std::max(saved, described) + kLeaderEpochJump)};
         plan.time = std::max(plan.time, partition.head.written);

@@ -33,7 +33,7 @@ Status SchemaIds::note(const BatchView& batch, Codecs& codecs) {
     return {};
 }
 
-void SchemaIds::append_gaps(BatchBuilder& builder, WallTime time) const {
+void SchemaIds::append_gaps(BatchBuilder& builder, WallTime time, int64_t restores_since) const {
     auto all = max_ids_;
     all.emplace(registry::kDefaultContext, 0);
     for (const auto& [context, max_id] : all) {
@@ -49,7 +49,8 @@ void SchemaIds::append_gaps(BatchBuilder& builder, WallTime time) const {
         JsonWriter value;
         value.open('{')
             .key("id")
-            .number(max_id + std::min(kSchemaIdJump, (INT32_MAX - max_id) / 2))
+            .number(max_id +
+                    std::min(kSchemaIdJump * (1 + restores_since), (INT32_MAX - max_id) / 2))
             .close('}');
         builder.append(time, as_bytes(key.written()), as_bytes(value.written()));
     }

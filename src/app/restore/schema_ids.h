@@ -15,8 +15,9 @@ class SchemaIds {
 public:
     /// Of `_schemas`.
     Status note(const BatchView& batch, Codecs& codecs);
-    /// The records that raise the highest id of each context.
-    void append_gaps(BatchBuilder& builder, WallTime time) const;
+    /// The records that raise the highest id of each context, also above those of the clusters that were
+    /// restored since the point.
+    void append_gaps(BatchBuilder& builder, WallTime time, int64_t restores_since) const;
 
 private:
     std::map<std::string, int64_t> max_ids_;

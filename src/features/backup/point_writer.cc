@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "base/iso_time.h"
@@ -28,6 +29,21 @@ namespace {
 Duration pause_after(size_t bytes) {
     constexpr size_t kBytesPerMillisecond = 200;
     return std::chrono::milliseconds(bytes / kBytesPerMillisecond);
+}
+
+/// The first points after a start from old disks still have the old records, but already the stale metadata.
+remote::BackupName last_point_before(const remote::BackupLoss& loss,
+                                     remote::BackupName newest,
+                                     const remote::PointList& list,
+                                     remote::BackupName writer) {
+    constexpr int64_t kMaxUnnoticedLossMs = 600'000;
+    for (const auto& [name, size] : std::views::reverse(list.points)) {
+        if (name > newest) continue;
+        if (name.generation != writer.generation || name.time < loss.written) break;
+        if (name.writer != writer.writer) return name;
+        if (newest.time.value() - name.time.value() > kMaxUnnoticedLossMs) break;
+    }
+    return newest;
 }
 
 }  // namespace
@@ -181,6 +197,7 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
 }
 
 Task<Status> PointWriter::hold(remote::BackupName point, remote::BackupLoss loss) {
+    point = last_point_before(loss, point, known_.list, writer_);
     // One accident shows in several steps, and the point before the first has it all.
     const auto has_it = [&](const remote::BackupName& held) {
         return held.generation == point.generation && held.time >= loss.written;

@@ -150,6 +150,28 @@ class History(Mishap):
         wait_until(lambda: set(states(node).values()) == {"good"})
         self.assertEqual(consume(node, "t"), LINES * 3)
 
+    def test_a_history_that_has_passed_the_held_one_is_not_attached_to_it(self):
+        node = self.started()
+        node.stop()
+        shutil.copytree(node.data, node.data + ".old")
+        node.start()
+        self.write(node)
+        lose_disks(node)
+        shutil.move(node.data + ".old", node.data)
+        last_good = str(points(node)[-1]["time"])
+        self.proxy.denied = {"LIST"}
+        node.start()
+        create(node, "passes-the-metadata-offset", [], 50)
+        self.proxy.denied = set()
+        for _ in range(3):
+            self.write(node, ["other"] * 7)
+        lose_disks(node)
+        [held] = [str(point["time"]) for point in points(node) if point["held"]]
+        self.assertEqual(held, last_good)
+        self.assert_refused(node, "the history after the loss", "--at", held, "--reattach")
+        restore(node, "--release", held)
+        self.assert_restores(node, LINES * 2, LINES * 2, "--at", held, "--reattach", "--accept-loss")
+
     def test_a_copy_of_a_store_in_use_restores_or_says_what_it_lacks(self):
         node = self.started()
         S3.copy(f"{self.prefix}/.ottla/packs", f"{self.prefix}-copy/.ottla/packs")
@@ -189,6 +211,7 @@ class History(Mishap):
         for node in drill.nodes:
             restore(node, *options, "--at", moment)
             self.write(live)
+        self.assert_refused(drill.nodes[0], "already formatted", *options, "--ignore-formatted")
         self.enterContext(drill)
         produce(drill, "t", ["drill"])
         self.assertEqual((consume(drill, "t"), consume(drill, "table")), ([*LINES, "drill"], LINES))
@@ -225,9 +248,15 @@ class History(Mishap):
         lost = node.registry.register("lost", avro("b"))
         lose_disks(node)
         self.proxy.denied = set()
+        moment = str(points(node)[-1]["time"])
         restore(node)
         node.start()
-        self.assertGreater(node.registry.register("new", avro("c")), lost)
+        first = node.registry.register("new", avro("c"))
+        wait_for_backup(node, "_schemas")
+        lose_disks(node)
+        restore(node, "--at", moment)
+        node.start()
+        self.assertTrue(lost < first < node.registry.register("newer", avro("d")))
         self.assertEqual(node.registry(f"GET /schemas/ids/{saved}")["schema"], avro("a"))
 
     def test_a_share_group_works_although_only_the_group_has_reached_the_backup(self):
@@ -290,6 +319,17 @@ class Health(Mishap):
                 self.assertEqual(offset(node, "t", LOCAL_START), 10)
         self.proxy.denied = set()
         wait_until_remote(node, "t")
+        wait_until(lambda: set(states(node).values()) == {"good"})
+
+    def test_a_segment_that_vanishes_is_noticed_without_a_read(self):
+        node = self.started()
+        wait_until_remote(node, "t")
+        key = self.keys("t-")[0]
+        content = S3.get(key)
+        S3.delete(key)
+        wait_until(lambda: "no new restore point is whole" in doctor(node))
+        self.assertEqual(states(node)["backup"], "weak")
+        S3.put(key, content)
         wait_until(lambda: set(states(node).values()) == {"good"})
 
     def test_the_ages_grow_while_the_store_hangs(self):
