@@ -73,9 +73,20 @@ class OneNode(unittest.TestCase):
         first = pathlib.Path(self.broker.data, f"{topic.name}-0", f"{0:020}.log")
         wait_until(lambda: first.exists() and headers(first.read_bytes())[:1] == [(0, 1)])
         received = ordered.poll(acks(0, 0, ACCEPT), acks(2, 2, ACCEPT))
-        wait_until(lambda: received.extend(ordered.poll(**SHORT)) or len(received) > 1)
-        self.assertEqual(received, [(6, 6, 1), (5, 5, 1)])
+        wait_until(lambda: received.extend(ordered.poll(**SHORT)) or received[-1][0] < 6)
+        self.assertIn(received, ([(6, 6, 1), (5, 5, 1)], [(5, 6, 1)]))
         self.assertEqual(Consumer(ShareGroup(self.s, topic)).poll(), [(2, 2, 1), (5, 6, 1)])
+
+    def test_a_delayed_record_that_is_compacted_away_frees_its_key(self):
+        topic = Topic(self.s, 1, COMPACTED | HEADERS)
+        delay = [(b"ottla-deliver-at", b"%d" % (now() + HOUR))]
+        delayed = record(0, b"v", b"a", delay) + record(1, b"v", b"b", delay) + record(2, b"v", b"c")
+        self.s.prepare("Produce", topic.produce(seal(3, delayed, now() - 60_000)))
+        consumer = Consumer(ShareGroup(self.s, topic, ORDERED))
+        self.assertEqual(consumer.poll(), [(2, 2, 1)])
+        self.s.prepare("Produce", topic.produce(keyed("a", now() - 30_000)))
+        self.s.prepare("Produce", topic.produce(keyed("b", now())))
+        self.assertEqual(consumer.poll(acks(2, 2, ACCEPT)), [(3, 3, 1)])
 
     def test_times_that_would_lose_a_record_are_refused(self):
         topic = Topic(self.s, 1, HEADERS | {"retention.ms": str(2 * HOUR)})

@@ -9,6 +9,7 @@
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
+#include "storage/log/cleaned_end.h"
 
 namespace ottla::share {
 
@@ -99,6 +100,12 @@ bool SharePartition::refresh() {
     if (!watch_.is_linked()) partition->watch(watch_, replication::FetchView::after(params, view));
     if (std::exchange(readable_end_, view.readable_end) != view.readable_end)
         empty_from_ = Offset{INT64_MAX};
+    const Offset cleaned = storage::cleaned_end(partition->log());
+    if (!is_removing_compacted_ && std::exchange(cleaned_end_, cleaned) != cleaned &&
+        queue_ != nullptr) {
+        is_removing_compacted_ = true;
+        spawn(remove_compacted());
+    }
     if (!window_) return false;
     const uint64_t before = window_->version();
     window_->advance(runtime_.now(), queue_ != nullptr ? runtime_.wall_time() : kNoTimestamp);

@@ -138,6 +138,9 @@ private:
     Status index_piece(const LogPiece& piece);
     [[nodiscard]] bool wants_preview() const;
     Task<> preview_records();
+    /// After a compaction, reads the queue's pending records again to find those that are gone.
+    Task<> remove_compacted();
+    [[nodiscard]] std::vector<AckRange> gaps_of(const LogPiece& piece, const LogBatch& batch) const;
     [[nodiscard]] int64_t late_seconds() const;
     [[nodiscard]] bool lacks_locks() const;
     void count_limits();
@@ -176,6 +179,9 @@ private:
     QueueWindow* queue_ = nullptr;
     bool is_indexing_ = false;
     bool is_previewing_ = false;
+    /// The log's cleaned end that the queue has been compared with.
+    Offset cleaned_end_ = kNoOffset;
+    bool is_removing_compacted_ = false;
     /// The settings need another window. Nothing is acquired, and it closes when the records in flight are
     /// acknowledged, or by this time.
     std::optional<Instant> reload_by_;

@@ -203,13 +203,37 @@ Status SharePartition::index_piece(const LogPiece& piece) {
     return {};
 }
 
-bool SharePartition::drop_gaps(const LogPiece& piece, const LogBatch& batch, Acquisition& taken) {
+std::vector<AckRange> SharePartition::gaps_of(const LogPiece& piece, const LogBatch& batch) const {
     if (!batch.has_gaps || services_.shard.node.faults.planted("deliver-compacted-offsets"))
-        return true;
+        return {};
     const Buffer bytes = piece.bytes_of(batch);
-    const std::vector<AckRange> gaps =
-        take_gaps(BatchView(bytes.span()), taken.ranges, services_.shard.codecs,
-                  services_.shard.node.memory.decompressed_bytes);
+    return find_gaps(BatchView(bytes.span()), services_.shard.codecs,
+                     services_.shard.node.memory.decompressed_bytes);
+}
+
+Task<> SharePartition::remove_compacted() {
+    for (Offset from{0}; refresh() && !reload_by_;) {
+        from = queue_->next_pending(from);
+        if (from == kNoOffset || from >= cleaned_end_) break;
+        const Result<LogPiece> piece = co_await read(from, kIndexBytes);
+        const bool is_read = piece && piece->covers(from) && queue_ != nullptr;
+        if (is_read) {
+            for (const LogBatch& batch : piece->batches_from(from)) {
+                queue_->remove_pending(std::exchange(from, batch.end), batch.first);
+                for (const AckRange& gap : gaps_of(*piece, batch))
+                    queue_->remove_pending(gap.first, gap.end);
+            }
+            react();
+        }
+        const Duration pause = is_read ? kPreviewPause : kIndexRetryDelay;
+        co_await pause_until(runtime_.now() + pause);
+    }
+    is_removing_compacted_ = false;
+}
+
+bool SharePartition::drop_gaps(const LogPiece& piece, const LogBatch& batch, Acquisition& taken) {
+    if (!batch.has_gaps) return true;
+    const std::vector<AckRange> gaps = take_gaps(gaps_of(piece, batch), taken.ranges);
     const Status finished = window_->acknowledge(taken.holder, gaps, runtime_.now());
     CHECK(finished.has_value(), "a member holds what it has just acquired");
     const auto left = std::ranges::upper_bound(taken.ranges, batch.first, {}, &AcquiredRange::end);

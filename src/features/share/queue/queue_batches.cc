@@ -42,8 +42,7 @@ void preview_batch(QueueWindow& queue,
     }
 }
 
-std::vector<AckRange> take_gaps(const BatchView& batch,
-                                std::vector<AcquiredRange>& acquired,
+std::vector<AckRange> find_gaps(const BatchView& batch,
                                 Codecs& codecs,
                                 size_t max_decompressed_bytes) {
     const auto plain = codecs.records_of(batch, max_decompressed_bytes);
@@ -59,7 +58,11 @@ std::vector<AckRange> take_gaps(const BatchView& batch,
     }
     if (!records.finish()) return {};
     if (next < batch.offset_end()) holes.push_back({next, batch.offset_end(), AckType::gap});
+    return holes;
+}
 
+std::vector<AckRange> take_gaps(std::span<const AckRange> holes,
+                                std::vector<AcquiredRange>& acquired) {
     std::vector<AckRange> gaps;
     for (AcquiredRange range : std::exchange(acquired, {})) {
         for (auto hole = std::ranges::upper_bound(holes, range.first, {}, &AckRange::end);

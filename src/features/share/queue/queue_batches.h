@@ -23,12 +23,15 @@ void preview_batch(QueueWindow& queue,
                    Codecs& codecs,
                    size_t max_decompressed_bytes);
 
-/// Takes the offsets that compaction has removed from `batch` out of `acquired`, and returns them as gaps. Not every
-/// client reports a gap: the offset would then be delivered again and again, and get a dead letter.
-std::vector<AckRange> take_gaps(const BatchView& batch,
-                                std::vector<AcquiredRange>& acquired,
+/// The offsets of `batch` whose records compaction has removed. None if it cannot be decoded.
+std::vector<AckRange> find_gaps(const BatchView& batch,
                                 Codecs& codecs,
                                 size_t max_decompressed_bytes);
+
+/// Takes `holes` out of `acquired`, and returns the parts of them that were acquired. Not every client reports a gap: the
+/// offset would then be delivered again and again, and get a dead letter.
+std::vector<AckRange> take_gaps(std::span<const AckRange> holes,
+                                std::vector<AcquiredRange>& acquired);
 
 /// If less than half of `batch` is in `acquired`, a smaller batch with only those records, at the same offsets,
 /// as compaction makes it. Otherwise `batch`. Without this, n records of one key would be sent n times.

@@ -311,6 +311,22 @@ void QueueWindow::add(Offset offset, const QueuedRecord& record) {
     make_available(item);
 }
 
+Offset QueueWindow::next_pending(Offset from) const {
+    const auto found =
+        std::find_if(entries_.lower_bound(from), entries_.end(),
+                     [](const Item& item) { return item.second.place < Place::acquired; });
+    return found == entries_.end() ? kNoOffset : found->first;
+}
+
+void QueueWindow::remove_pending(Offset first, Offset end) {
+    for (auto next = entries_.lower_bound(first); next != entries_.end() && next->first < end;) {
+        const auto& [offset, entry] = *next++;
+        if (entry.place >= Place::acquired) continue;
+        ++counters_.deleted;
+        finish(unlink(offset));
+    }
+}
+
 void QueueWindow::set_log_start(Offset log_start) {
     if (log_start <= log_start_) return;
     log_start_ = log_start;

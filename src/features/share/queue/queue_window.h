@@ -87,6 +87,10 @@ public:
     void add(Offset offset, const QueuedRecord& record);
     /// The log has nothing more to deliver below `end`.
     void skip_to(Offset end);
+    /// The first record at or above `from` that no consumer holds and that is not given up, or kNoOffset.
+    [[nodiscard]] Offset next_pending(Offset from) const;
+    /// Compaction has removed the records in [first, end), so those that are pending hold up no key and get no dead letter.
+    void remove_pending(Offset first, Offset end);
     /// It lacks memory for the log up to `log_end`.
     void request_memory(Offset log_end);
 
