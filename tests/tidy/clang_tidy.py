@@ -7,7 +7,7 @@ usage: clang_tidy.py PROGRAM BUILD_TREE FILE...
 Most of clang-tidy's time goes into the headers that a file includes, so the given files of one unit
 (cmake/ottla.cmake) are checked together. Headers that none of them includes are checked in a unit of their own.
 Units with the same flags and different private names are joined further. If such a batch fails, which joining may
-have caused, its units are checked one by one, and that result counts.
+have caused, the units in doubt are checked one by one, and that result counts.
 """
 
 import concurrent.futures
@@ -93,7 +93,12 @@ def check_batch(run, flags, units):
         done = run([*flags, "-w"], [path for files in units for path in files])
         if done.returncode == 0:
             return [done]
-        print(f"clang-tidy: checking {len(units)} units one by one, after:", *done.stdout.splitlines()[:1], flush=True)
+        findings = [line for line in done.stdout.splitlines() if ": error: " in line]
+        named = {line.partition(":")[0] for line in findings}
+        sources = {str(path) for files in units for path in files}
+        if named and named <= sources and "[clang-diagnostic-error]" not in done.stdout:
+            units = [files for files in units if named.intersection(map(str, files))]
+        print(f"clang-tidy: checking {len(units)} units one by one, after:", *findings[:20], sep="\n", flush=True)
     return [run(flags, files) for files in units]
 
 
