@@ -284,6 +284,17 @@ private:
         co_return Status();
     }
 
+    Task<OldestUnsaved> find_oldest_unsaved() {
+        OldestUnsaved oldest;
+        for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped(); ++shard) {
+            auto find = [point = known_.newest, oldest](Backup& there) {
+                return there.partitions_.find_oldest_unsaved(point, oldest);
+            };
+            oldest = co_await on(ShardIndex{shard}, find);
+        }
+        co_return oldest;
+    }
+
     Task<> measure() {
         OldestUnsaved oldest;
         for (Instant next; !background_.is_stopped();) {
@@ -291,14 +302,7 @@ private:
             // Without a listing it is unknown what the backup has.
             if (listed_at_ && runtime().now() >= next) {
                 next = runtime().now() + every.poll;
-                oldest = {};
-                for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped();
-                     ++shard) {
-                    auto find = [point = known_.newest, oldest](Backup& there) {
-                        return there.partitions_.find_oldest_unsaved(point, oldest);
-                    };
-                    oldest = co_await on(ShardIndex{shard}, find);
-                }
+                oldest = co_await find_oldest_unsaved();
             }
             status_.update(known_.newest, known_.list, oldest,
                            std::max<Duration>(3 * every.idle, seconds(60)));
