@@ -57,9 +57,9 @@ std::optional<BackupName> backup_name(std::string_view key) {
 std::optional<Uuid> topic_of_key(std::string_view key) {
     const bool is_head_or_part = key.starts_with(kPartitionsFolder) && version_of(key);
     if (is_head_or_part) key.remove_prefix(std::string_view(kPartitionsFolder).size());
-    const auto id = parse_uuid(is_head_or_part ? key.substr(0, key.find('/')) : key_suffix(key));
+    auto id = parse_uuid(is_head_or_part ? key.substr(0, key.find('/')) : key_suffix(key));
     if (!id || !(is_head_or_part || key.starts_with(kPacksFolder))) return std::nullopt;
-    return *id;
+    return id;
 }
 
 std::string owner_key(const StoreOwner& owner) {

@@ -154,18 +154,19 @@ void SharePartition::start_indexing() {
 Task<> SharePartition::preview_records() {
     while (refresh() && wants_preview()) {
         const Result<LogPiece> piece = co_await read(queue_->preview_end(), kIndexBytes);
-        if (piece && queue_ != nullptr) {
-            for (const LogBatch& batch : piece->batches_from(queue_->preview_end())) {
-                const Buffer bytes = piece->bytes_of(batch);
-                if (batch.is_deliverable) {
-                    preview_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
-                                  services_.shard.node.memory.decompressed_bytes);
-                }
-                queue_->skip_preview_to(batch.end);
-            }
+        if (!piece || queue_ == nullptr) {
+            co_await pause_until(runtime_.now() + kIndexRetryDelay);
+            continue;
         }
-        const Duration pause = piece ? kPreviewPause : kIndexRetryDelay;
-        co_await pause_until(runtime_.now() + pause);
+        for (const LogBatch& batch : piece->batches_from(queue_->preview_end())) {
+            if (batch.is_deliverable) {
+                const Buffer bytes = piece->bytes_of(batch);
+                preview_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
+                              services_.shard.node.memory.decompressed_bytes);
+            }
+            queue_->skip_preview_to(batch.end);
+        }
+        co_await pause_until(runtime_.now() + kPreviewPause);
     }
     is_previewing_ = false;
 }
