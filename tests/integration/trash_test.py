@@ -51,8 +51,8 @@ def delete(target, topic="orders"):
     cli(target, "topic", "delete", topic)
 
 
-def warnings(target):
-    done = cli(target, "cluster", "health")
+def warnings(target, check=True):
+    done = cli(target, "cluster", "health", check=check)
     return (done.stdout + done.stderr).decode()
 
 
@@ -297,6 +297,7 @@ class OldMetadata(Case):
         create(self.node, "events")
         produce(self.node, "events", LINES)
         wait_until_remote(self.node, "events")
+        wait_for_backup(self.node, "events")
         create(self.node, "last", [])
         produce(self.node, "last", ["only in the journal"])
         self.node.overrides.append("ottla.trash.retention.ms=0")
@@ -305,7 +306,8 @@ class OldMetadata(Case):
         create(self.node, "orders", [])
         self.node.restart("kill")
         self.assertEqual(trash(self.node, "state", "complete"), [("unexplained", True)] * 3)
-        self.assertIn("5 log(s) were set aside", warnings(self.node))
+        wait_until(lambda: "that point is held" in warnings(self.node, check=False))
+        self.assertIn("5 log(s) were set aside", warnings(self.node, check=False))
         wait_until(lambda: "does not explain the remote segments of topic events" in "".join(self.node.lines))
         manual(self.node, "topic undelete orders --as orders-found")
         self.expect(self.node, wanted, "orders-found")
@@ -313,7 +315,7 @@ class OldMetadata(Case):
         for topic, lines in (("events", LINES), ("last", ["only in the journal"])):
             cli(self.node, "topic", "undelete", topic)
             self.assertTrue(consume(self.node, topic) == lines, topic)
-        self.assertNotIn("set aside", warnings(self.node))
+        self.assertNotIn("set aside", warnings(self.node, check=False))
         self.roll_back()
         for (topic,) in trash(self.node, "topic"):
             cli(self.node, "topic", "purge", topic)
