@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far compaction has got in a log.
+// How far compaction has got in a log, for readers that keep offsets in memory and have to learn when records
+// at those offsets may be gone. It changes at the end of a cleaning.
 #pragma once
 
 #include "storage/log/log.h"
