@@ -20,6 +20,8 @@ UNKNOWN_ID = uuid.UUID(int=0x1234 << 64 | 0x5678)
 CONCURRENT_TRANSACTIONS = 51
 DAY_MS = 86_400_000
 # Apache Kafka answers these before its broker has applied the change.
+# Tagged fields that Ottla acts on and Kafka skips.
+OTTLA_FIELDS = ("ottla_log_epoch", "ottla_rewinds", "ottla_trash", "ottla_undelete_id")
 CHANGE_METADATA = {"CreateTopics", "DeleteTopics", "CreatePartitions", "AlterConfigs", "IncrementalAlterConfigs",
                    "AlterClientQuotas", "AlterUserScramCredentials", "CreateAcls", "DeleteAcls", "UpdateFeatures",
                    "CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken"}
@@ -188,7 +190,7 @@ class Session:
             codec = Codec(api + "Request", version)
             for path, what, _ in list(variations(codec, make(), codec.message.fields)):
                 steps = [step for step in path if step != 0]
-                if {steps[-1], f"{steps[-1]}={what}"} & {"timeout_ms", *fixed}:
+                if {steps[-1], f"{steps[-1]}={what}"} & {"timeout_ms", *OTTLA_FIELDS, *fixed}:
                     continue
                 good, label = make(), f"{'.'.join(steps)}={what}"
                 value = next(one[2] for one in variations(codec, good, codec.message.fields) if one[:2] == (path, what))
