@@ -19,9 +19,9 @@ CLOSED = "closed"
 UNKNOWN_ID = uuid.UUID(int=0x1234 << 64 | 0x5678)
 CONCURRENT_TRANSACTIONS = 51
 DAY_MS = 86_400_000
-# Apache Kafka answers these before its broker has applied the change.
 # Tagged fields that Ottla acts on and Kafka skips.
 OTTLA_FIELDS = ("ottla_log_epoch", "ottla_rewinds", "ottla_trash", "ottla_undelete_id")
+# Apache Kafka answers these before its broker has applied the change.
 CHANGE_METADATA = {"CreateTopics", "DeleteTopics", "CreatePartitions", "AlterConfigs", "IncrementalAlterConfigs",
                    "AlterClientQuotas", "AlterUserScramCredentials", "CreateAcls", "DeleteAcls", "UpdateFeatures",
                    "CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken"}
