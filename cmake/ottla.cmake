@@ -9,8 +9,10 @@ function(ottla_precompiled name header)
     target_precompile_headers(${name} PRIVATE ${header})
     target_link_libraries(${name} PRIVATE ottla_flags fmt::fmt)
     add_dependencies(${name} ottla_generated)
-    # ccache hashes this file in place of clang's precompiled header, which holds the clone's path. The text of the
-    # headers is still hashed, because it is a part of each unit's preprocessed source.
+    # A precompiled header holds its clone's paths, and ccache would hand it to another clone.
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+    # For the units that use it, ccache hashes this file in its place. The text of the headers is still hashed,
+    # because it is a part of each unit's preprocessed source.
     file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
 endfunction()
 
