@@ -27,6 +27,12 @@ request
       partition int32
       bytes     int64
     average_bytes int64  # of the other replicas
+    has_traffic   bool tag 0  # the broker measures it
+    traffic       [OttlaTraffic] tag 1  # of clients in the last interval, for the busiest partitions
+      topic_id  uuid
+      partition int32
+      produced  int64  # bytes per second
+      consumed  int64
 
 response
   throttle_time_ms int32

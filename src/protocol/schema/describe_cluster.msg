@@ -17,6 +17,8 @@ request
     is_authenticated bool
     client_host      string
     client_port      uint16
+  ottla_max_clients                     int32    tag 20001  # requests so many of this broker's busiest clients
+  ottla_clients_of                      string   tag 20002  # only those of this topic, with their bytes in it
 
 response
   throttle_time_ms              int32
@@ -52,3 +54,29 @@ response
     is_present bool
     code       int16  # an error code; the body is then its message
     body       bytes
+  ottla_client_count            int32 = -1 tag 20008  # before ottla_max_clients was applied; -1: not supported
+  ottla_has_evicted_clients     bool tag 20009  # the broker has had more clients than it tracks
+  ottla_has_hidden_clients      bool tag 20010  # without Describe on the cluster, a principal sees only its own
+  ottla_clients                 [OttlaClient] tag 20011
+    principal      string
+    client_id      string
+    is_cut         bool  # one of those two is longer
+    host           string
+    software       string
+    age_ms         int64
+    idle_ms        int64
+    produce_rate   float64  # bytes per second
+    consume_rate   float64
+    request_rate   float64
+    error_rate     float64
+    throttle_rate  float64  # milliseconds per second
+    produced_bytes int64
+    consumed_bytes int64
+    errors         int64
+    throttle_ms    int64
+    last_error     string
+    topic_count    int32
+    topics         [OttlaClientTopic]  # the busiest
+      name     string
+      produces bool
+      consumes bool

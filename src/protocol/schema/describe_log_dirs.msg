@@ -10,6 +10,7 @@ request
     partitions [int32]
   ottla_trash    bool v4+ tag 20000  # Ottla's own: also list the trash
   ottla_hold_id  uuid v4+ tag 20001  # only this topic, which does not give way to disk pressure for a while
+  ottla_purged_id uuid v4+ tag 20002  # requests ottla_purge_backlog
 
 response
   throttle_time_ms int32
@@ -44,3 +45,4 @@ response
       end_offset      int64 = -1
       has_remote_part bool
       is_complete     bool
+  ottla_purge_backlog string               v4+ tag 20002  # what that purge has yet to do in the remote store

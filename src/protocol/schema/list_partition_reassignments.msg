@@ -45,3 +45,9 @@ response
     leaving [OttlaLeavingBroker]
       broker_id int32
       replicas  int64
+    loads   [OttlaBrokerLoad] tag 0  # of the brokers that take replicas, once the running moves have ended
+      broker_id int32
+      stored    int64  # bytes
+      written   int64  # bytes per second, to all its replicas
+      served    int64  # bytes per second, from and to the clients of the partitions that it should lead
+    uneven  string tag 1  # what no move can even out
