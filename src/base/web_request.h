@@ -4,12 +4,16 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace ottla {
 
+/// An error ends with this and the seconds, if the response has that header.
+inline constexpr std::string_view kRetryAfter = ", Retry-After: ";
+
 struct WebForm {
     std::string authorization;  ///< the value of the Authorization header
-    std::string body;           ///< URL-encoded
+    std::string body;           ///< URL-encoded; without one the request is a GET
 };
 
 struct WebRequest {

@@ -41,6 +41,10 @@ struct ConnectionOptions {
     security::SaslIdentity sasl{};
     /// Applied by a Connector. Without it, only the caller's deadline limits the setup.
     std::optional<SetupTimeout> setup{};
+    /// Ends the connection if a response is awaited and no byte arrives for so long.
+    std::optional<Duration> stall_timeout{};
+    /// If set, the handshake with a broker of another cluster fails with inconsistent_cluster_id.
+    std::string cluster_id{};
 };
 
 class Connection final : OpOwner {
@@ -129,6 +133,8 @@ private:
     void answered(Buffer frame);
     Task<> read_loop();
     Task<> write_loop();
+    Task<> stall_loop();
+    Task<Status> check_cluster(Instant deadline);
     void cancel(Op& op) noexcept override;
 
     Ports ports_;
@@ -136,6 +142,7 @@ private:
     ConnectionOptions options_;
     std::vector<protocol::ApiVersionsResponse::ApiVersion> versions_;
     int32_t next_id_ = 1;
+    Instant silent_since_;  // with a stall timeout
     Queue active_;
     Queue held_;  // while the session is renewed
     bool is_renewing_ = false;

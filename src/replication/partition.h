@@ -47,6 +47,10 @@ struct PartitionConfig {
     /// What is replicated of it is held to this broker's rate for the side that it is on (KIP-73).
     bool is_throttled_leader = false;
     bool is_throttled_follower = false;
+    /// Of a mirror, also after the promotion: the log has gaps that compaction did not make.
+    bool has_copied_gaps = false;
+    /// If set, only this mirror appends.
+    std::string mirror{};
 };
 
 class Partition;
@@ -232,6 +236,8 @@ public:
     /// ProducerState::check_marker, and the log's.
     std::expected<Appended, AppendRefusal> append_marker(const TransactionMarker& marker,
                                                          WallTime now);
+    /// One batch of a mirror, at its own offsets, if this broker still leads in `epoch` with min ISR.
+    Status append_mirrored(LeaderEpoch epoch, std::span<const std::byte> batch);
     [[nodiscard]] Admissions& admissions() { return admissions_; }
     [[nodiscard]] Purges& purges() { return purges_; }
     /// acks=1: on stable storage here. `epoch`: in which the records were written; not_leader_or_follower if

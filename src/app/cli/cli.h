@@ -114,6 +114,7 @@ int completion_command(Arguments arguments);
 int doctor_command(Arguments arguments);
 int feature_command(Arguments arguments);
 int migrate_command(Arguments arguments);
+int mirror_command(Arguments arguments);
 int profile_command(Arguments arguments);
 
 }  // namespace ottla::app

@@ -144,6 +144,18 @@ inline constexpr std::string_view kConfigUsage =
 inline constexpr std::string_view kCompletionUsage = "usage: ottla completion bash|zsh|fish";
 inline constexpr std::string_view kDoctorUsage = "usage: ottla doctor [--cluster-id ID]";
 inline constexpr std::string_view kMigrateUsage = "usage: ottla migrate check";
+inline constexpr std::string_view kMirrorUsage =
+    "usage: ottla mirror create NAME --source HOST:PORT [--source-config FILE] [--set K=V]...\n"
+    "             [--adopt] [--dry-run]\n"
+    "       ottla mirror alter NAME [--source HOST:PORT] [--source-config FILE] [--set K=V]...\n"
+    "             [--unset K]... [--adopt] [--dry-run]\n"
+    "       ottla mirror list\n"
+    "       ottla mirror describe NAME [--groups | --settings]\n"
+    "       ottla mirror pause NAME TOPIC... | --all-topics\n"
+    "       ottla mirror resume NAME TOPIC... | --all-topics [--accept-loss]\n"
+    "       ottla mirror promote NAME TOPIC... | --all-topics [--execute]\n"
+    "       ottla mirror failover NAME TOPIC... | --all-topics [--execute]\n"
+    "       ottla mirror delete NAME";
 inline constexpr std::string_view kFeatureUsage =
     "usage: ottla feature list\n"
     "       ottla feature upgrade NAME=LEVEL... [--dry-run]\n"

@@ -108,6 +108,12 @@ public:
                                Turn turn);
     /// OffsetFetchResponse::OffsetFetchResponseGroup
     void fetch(Ticket ticket, const OffsetsAsked& asked, Turn turn) const;
+    /// ErrorCode: non_empty_group if the group has members, or a client's commit was kept.
+    /// `adopted_at`, for each topic of the request: earlier commits count as mirrored.
+    void commit_mirrored(Ticket ticket,
+                         const protocol::OffsetCommitRequest& request,
+                         const std::vector<WallTime>& adopted_at,
+                         Turn step);
     /// OffsetDeleteResponse
     void delete_offsets(Ticket ticket, const protocol::OffsetDeleteRequest& request, Turn turn);
 

@@ -36,6 +36,7 @@ flexible 4
   commit_timestamp int64
   expire_timestamp int64 = -1 v1
   topic_id         uuid       v4+ tag 0
+  ottla_mirrored   bool       v4+ tag 20000  # a mirror has copied it, and may replace it
 
 # A classic group.
 key 2 GroupMetadataKey

@@ -14,6 +14,7 @@ namespace ottla::storage {
 enum class AppendMode : uint8_t {
     leader,    ///< offsets from log_end and `leader_epoch` are assigned; sequences are checked
     follower,  ///< offsets and epoch inside the batch are kept; base offset must be >= log_end
+    mirror,    ///< the offsets are kept as by a follower; otherwise as `leader`
 };
 
 struct AppendRequest {
