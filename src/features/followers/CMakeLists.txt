@@ -1,3 +1,3 @@
 ottla_module(followers PROTOCOL
     UNIT continuation.cc directory_assignment.cc fetch_connections.cc fetcher_settings.cc isr_proposer.cc replica_answers.cc
-        replica_fetcher.cc replica_repairs.cc replica_session.cc replicas.cc replication_rates.cc move_throttle.cc)
+        replica_fetcher.cc replica_repairs.cc replicas.cc replication_rates.cc move_throttle.cc)

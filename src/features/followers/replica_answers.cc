@@ -89,7 +89,7 @@ Task<> ReplicaFetcher::take(FetchResponse response) {
         for (Data& data : topic.partitions) {
             const PartitionKey key{topic.topic_id, PartitionIndex{data.partition_index}};
             const bool parts = data.error_code == 0 && data.diverging_epoch.end_offset >= 0;
-            const ReplicaSession::Position* const asked = session_.asked(key);
+            const ReplicaSession::Position* const asked = session_.requested(key);
             const size_t bytes = data.records && !parts ? data.records->size() : 0;
             replication::Partition* const partition = bytes > 0 ? find(key) : nullptr;
             if (partition != nullptr && !partition->log().admission().try_enter(bytes)) {
@@ -108,7 +108,7 @@ Task<> ReplicaFetcher::take(FetchResponse response) {
     }
     if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
     if (!queued.empty()) (void)co_await when_all(runtime_, std::move(queued));
-    session_.answered(response);
+    session_.take_response(response);
 }
 
 /// Each leader gets the share of one principal. To the partition, the response has only arrived later.
@@ -122,7 +122,7 @@ Task<Status> ReplicaFetcher::take_when_admitted(storage::JournalAdmission& admis
 }
 
 void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
-    const ReplicaSession::Position* const asked = session_.asked(key);
+    const ReplicaSession::Position* const asked = session_.requested(key);
     replication::Partition* const partition = find(key);
     const bool is_current = asked != nullptr && partition != nullptr && followed_.contains(key) &&
                             partition->leadership().epoch == asked->current_epoch;

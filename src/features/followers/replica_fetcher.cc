@@ -305,7 +305,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
     const int32_t most = request.max_bytes;
-    session_.ask(request, settings.max_partition_bytes);
+    session_.fill_request(request, settings.max_partition_bytes);
     auto asking = ask(std::move(request));
     std::optional<Answer> answer = co_await std::move(asking);
     if (!answer) co_return Status();

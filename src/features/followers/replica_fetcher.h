@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "features/followers/fetch_connections.h"
-#include "features/followers/replica_session.h"
 #include "ottla/sync.h"
 #include "replication/purges.h"
+#include "shard/replica_session.h"
 #include "shard/services.h"
 #include "storage/disk/journal_admission.h"
 #include "storage/segment/leader_epochs.h"

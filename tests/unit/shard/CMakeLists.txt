@@ -1,1 +1,1 @@
-ottla_tests(partition_table_test.cc)
+ottla_tests(partition_table_test.cc replica_session_test.cc)

@@ -1,1 +1,1 @@
-ottla_tests(replica_session_test.cc replication_rates_test.cc)
+ottla_tests(replication_rates_test.cc)

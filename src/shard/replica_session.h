@@ -43,11 +43,11 @@ public:
     [[nodiscard]] bool has_changed() const { return !changed_.empty(); }
 
     /// Fills in session, topics and forgotten partitions; each partition may bring `partition_bytes`.
-    void ask(protocol::FetchRequest& request, int32_t partition_bytes);
+    void fill_request(protocol::FetchRequest& request, int32_t partition_bytes);
     /// The answer's error, if it has one, ends the session.
-    void answered(const protocol::FetchResponse& response);
+    void take_response(const protocol::FetchResponse& response);
     /// Where the leader was asked for it from, in this round; null: it was not.
-    [[nodiscard]] const Position* asked(const PartitionKey& key) const;
+    [[nodiscard]] const Position* requested(const PartitionKey& key) const;
 
 private:
     std::map<PartitionKey, Position> wanted_;

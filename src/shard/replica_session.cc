@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/followers/replica_session.h"
+#include "shard/replica_session.h"
 
 #include <limits>
 #include <utility>
@@ -68,7 +68,7 @@ void ReplicaSession::broke() {
     for (const auto& [key, position] : wanted_) changed_.insert(key);
 }
 
-void ReplicaSession::ask(FetchRequest& request, int32_t partition_bytes) {
+void ReplicaSession::fill_request(FetchRequest& request, int32_t partition_bytes) {
     request.session_id = id_;
     request.session_epoch = epoch_;
     std::erase_if(repeated_, [this](const PartitionKey& key) { return changed_.contains(key); });
@@ -88,7 +88,7 @@ void ReplicaSession::ask(FetchRequest& request, int32_t partition_bytes) {
     changed_ = std::exchange(repeated_, {});
 }
 
-void ReplicaSession::answered(const protocol::FetchResponse& response) {
+void ReplicaSession::take_response(const protocol::FetchResponse& response) {
     if (response.error_code != 0 || response.session_id == 0) {
         id_ = 0;
         broke();
@@ -98,7 +98,7 @@ void ReplicaSession::answered(const protocol::FetchResponse& response) {
     epoch_ = epoch_ == std::numeric_limits<int32_t>::max() ? 1 : epoch_ + 1;
 }
 
-const ReplicaSession::Position* ReplicaSession::asked(const PartitionKey& key) const {
+const ReplicaSession::Position* ReplicaSession::requested(const PartitionKey& key) const {
     const auto told = told_.find(key);
     return told == told_.end() ? nullptr : &told->second;
 }
