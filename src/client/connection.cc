@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "client/sasl_login.h"
 #include "ottla/log.h"
+#include "protocol/metadata.h"
 #include "protocol/sasl_authenticate.h"
 #include "protocol/sasl_handshake.h"
 
@@ -72,6 +73,7 @@ Connection::Connection(Ports ports, std::unique_ptr<Stream> stream, ConnectionOp
       inside_(ports.runtime) {
     ports_.runtime.spawn(read_loop());
     ports_.runtime.spawn(write_loop());
+    if (options_.stall_timeout) ports_.runtime.spawn(stall_loop());
 }
 
 Task<Result<std::unique_ptr<Connection>>> Connection::open(Ports ports,
@@ -92,14 +94,30 @@ Task<Status> Connection::handshake(std::string host, Instant deadline) {
     CO_TRY_STATUS(co_await ask_versions(deadline));
     const Status done = co_await authenticate(std::move(host), deadline);
     if (!done && done.error().code != ErrorCode::cancelled) warn_of_login(done.error());
-    co_return done;
+    if (!done || options_.cluster_id.empty()) co_return done;
+    co_return co_await check_cluster(deadline);
+}
+
+Task<Status> Connection::check_cluster(Instant deadline) {
+    protocol::MetadataRequest request;
+    request.topics.emplace();
+    CO_TRY(const auto response, co_await call(std::move(request), deadline));
+    if (response.cluster_id == options_.cluster_id) co_return Status();
+    co_return fail(
+        ErrorCode::inconsistent_cluster_id,
+        fmt::format("{} belongs to cluster {}, not to {}", to_string(peer()),
+                    in_quotes(response.cluster_id.value_or("")), in_quotes(options_.cluster_id)));
 }
 
 Task<Status> Connection::ask_versions(Instant deadline) {
     ApiVersionsRequest request;
     request.client_software_name = "ottla";
     request.client_software_version = "1";
-    CO_TRY(auto answer, co_await call_version<ApiVersionsRequest>(request, 3, deadline));
+    auto response = co_await call_version<ApiVersionsRequest>(request, 3, deadline);
+    // Kafka before 2.4 refuses that version, in the format of version 0.
+    if (!ended_ && (!response || response->error_code == wire_code(ErrorCode::unsupported_version)))
+        response = co_await call_version<ApiVersionsRequest>(request, 0, deadline);
+    CO_TRY(auto answer, std::move(response));
     if (answer.error_code != 0) {
         co_return fail(static_cast<ErrorCode>(answer.error_code),
                        "the broker rejected the ApiVersions request");
@@ -210,6 +228,11 @@ Connection::Queue& Connection::post(Chain frame, bool is_sasl) {
 Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadline, bool is_sasl) {
     if (ended_) co_return std::unexpected(reason_);
     const Gate::Pass pass = inside_.enter();
+    if (options_.stall_timeout && active_.waiting.empty()) {
+        // The progress of a request cannot be seen, so it gets the time that a very slow link needs.
+        constexpr Duration kPerByte = 250us;
+        silent_since_ = ports_.runtime.now() + kPerByte * static_cast<int64_t>(frame.size());
+    }
     Answer answer(*this, post(std::move(frame), is_sasl), id);
     Result<Buffer> result = co_await with_deadline(ports_.runtime, answer, deadline);
     if (!result && result.error().code == ErrorCode::request_timed_out) {
@@ -269,6 +292,7 @@ Task<> Connection::read_loop() {
     while (!ended_) {
         auto receiving = receive(*stream_, reader, frames);
         const Status fed = co_await std::move(receiving);
+        if (options_.stall_timeout) silent_since_ = ports_.runtime.now();
         for (Buffer& frame : frames) answered(std::move(frame));
         frames.clear();
         if (!fed) end(fed.error());
@@ -284,6 +308,18 @@ Task<> Connection::write_loop() {
         }
         const Status written = co_await stream_->write(std::exchange(active_.frames, {}));
         if (!written) end(written.error());
+    }
+}
+
+Task<> Connection::stall_loop() {
+    const Gate::Pass pass = inside_.enter();
+    const Duration timeout = *options_.stall_timeout;
+    while (!ended_) {
+        auto closed = end_event_.wait();
+        (void)co_await with_deadline(ports_.runtime, closed, ports_.runtime.now() + timeout / 4);
+        if (active_.waiting.empty() || ports_.runtime.now() - silent_since_ < timeout) continue;
+        end({ErrorCode::request_timed_out,
+             fmt::format("{} has sent nothing for {} s", to_string(peer()), timeout / 1s)});
     }
 }
 
