@@ -180,6 +180,12 @@ std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendA
         if (ask.records) note_refused(*ask.records);
         return std::unexpected(std::move(possible).error());
     }
+    if (!config_.mirror.empty() && !surroundings_.terms.faults.planted("produce-to-mirror")) {
+        return std::unexpected(refusal(
+            {ErrorCode::policy_violation,
+             fmt::format("topic {} belongs to mirror {}, so it is read-only until it is promoted",
+                         log_name().topic, config_.mirror)}));
+    }
     ProduceRules rules = config_.rules;
     rules.zstd_allowed = ask.zstd_allowed;
     rules.origin = ask.origin;
@@ -208,6 +214,13 @@ std::expected<Appended, AppendRefusal> Partition::append_marker(const Transactio
     if (auto possible = check_append(-1); !possible) {
         return std::unexpected(std::move(possible).error());
     }
+    if (!config_.mirror.empty()) {
+        // The transaction's records were refused. Its marker would take an offset of the source.
+        const auto producer = log_.producers().find(marker.producer);
+        if (!producer || !producer->transaction_start)
+            return Appended{high_watermark(), high_watermark(), leadership_.epoch,
+                            kNoTimestamp,     log_.log_start(), topic_id()};
+    }
     if (Status known = log_.producers().check_marker(marker); !known) {
         return std::unexpected(refusal(std::move(known).error()));
     }
@@ -221,6 +234,16 @@ std::expected<Appended, AppendRefusal> Partition::append_marker(const Transactio
     auto stored = store(batch.span(), restamp, now);
     if (stored) admissions_.ended(marker);
     return stored;
+}
+
+Status Partition::append_mirrored(LeaderEpoch epoch, std::span<const std::byte> batch) {
+    TRY_STATUS(check_epoch(epoch));
+    if (auto possible = check_append(-1); !possible) return std::unexpected(possible.error().error);
+    if (config_.mirror.empty()) return fail(ErrorCode::policy_violation, "the topic is promoted");
+    TRY_STATUS(
+        log_.append({.batch = batch, .mode = storage::AppendMode::mirror, .leader_epoch = epoch}));
+    tell_readers(FetchIsolation::log_end);
+    return {};
 }
 
 std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byte> batch,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "replication/last_batch.h"
 #include "replication/partition.h"
 
 namespace ottla::replication {
@@ -131,6 +132,12 @@ Task<Status> Partition::part_at(LeaderEpoch epoch, storage::EpochEnd leaders) {
         end = own.epoch == leaders.epoch ? std::min(own.end, leaders.end) : own.end;
     }
     begin_reshaping();
+    if (config_.has_copied_gaps && end > high_watermark() && end < log_.log_end()) {
+        // No follower could reach the end of a log that ends in a gap.
+        const Result<Buffer> last =
+            co_await last_batch(log_, high_watermark(), end, BatchKind::any);
+        if (last) end = last->empty() ? high_watermark() : BatchView(last->span()).offset_end();
+    }
     Status cut;
     do {  // Retention may move the start meanwhile.
         cut = co_await log_.truncate_to(std::clamp(end, log_.local_log_start(), log_.log_end()));

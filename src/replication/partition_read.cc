@@ -28,6 +28,13 @@ Error not_available() {
             "the high watermark of the new leader has not caught up yet"};
 }
 
+bool is_electable_follower(const Partition& leader, BrokerId replica) {
+    const std::optional<IsrProposal>& proposal = leader.isr_proposal();
+    return std::ranges::count(leader.leadership().in_sync_replicas, replica) != 0 ||
+           std::ranges::count(leader.leadership().eligible, replica) != 0 ||
+           (proposal && std::ranges::count(proposal->members, replica, &IsrMember::id) != 0);
+}
+
 bool is_of_consumer(const FetchAsk& ask) {
     return ask.replica <= kNoBroker && ask.use != storage::ReadUse::internal;
 }
@@ -219,6 +226,12 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
         co_return answer;
     }
     if (is_follower) answer.purges = {catches_up && purges.is_intact, purges.count};
+    if (is_follower && config_.has_copied_gaps) {
+        // Only committed records are compacted, and an electable replica has all of those.
+        answer.purges.is_intact = purges.is_intact ||
+                                  (!config_.log.compacts && purges.count == 0) ||
+                                  is_electable_follower(*this, ask.replica);
+    }
     if (!slice) {
         // Another replica takes over from a damaged one (repair.h): an error after which clients look for the leader.
         const bool moves =

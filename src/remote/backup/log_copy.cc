@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <map>
 
-#include "base/crc32c.h"
 #include "base/growing_buffer.h"
 #include "records/batch.h"
+#include "records/producer_fields.h"
 
 namespace ottla::remote {
 
@@ -48,7 +48,6 @@ void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes
 
 Result<Buffer> committed_batches(const Buffer& batches,
                                  const std::vector<storage::AbortedTransaction>& aborted) {
-    using namespace batch_layout;
     std::map<std::pair<ProducerId, Offset>, Offset> starts;
     for (const storage::AbortedTransaction& one : aborted)
         starts[{one.producer, one.last}] = one.first;
@@ -62,13 +61,8 @@ Result<Buffer> committed_batches(const Buffer& batches,
                                 next->second <= batch.last_offset();
         if (is_aborted || batch.is_control() || batch.record_count() == 0) continue;
         out.append(batch.bytes());
-        if (!batch.has_producer()) continue;
-        std::byte* const copy = out.data() + out.size() - batch.size();
-        store_be(copy + kAttributes, static_cast<uint16_t>(batch.attributes() & ~kTransactional));
-        store_be(copy + kProducerId, kNoProducer.value());
-        store_be(copy + kProducerEpoch, kNoProducerEpoch.value());
-        store_be(copy + kBaseSequence, kNoSequence);
-        store_be(copy + kCrc, crc32c(0, {copy + kAttributes, batch.size() - kAttributes}));
+        if (batch.has_producer())
+            remove_producer({out.data() + out.size() - batch.size(), batch.size()});
     }
     if (cursor.next() != BatchStep::end)
         return fail(ErrorCode::corrupt, "the log has a corrupt batch");

@@ -209,8 +209,9 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     TRY_STATUS(usable());
     TRY(const BatchView sent, parse_batch(request.batch));
     CHECK(sent.size() == request.batch.size(), "one batch at a time");
-    const bool leads = request.mode == AppendMode::leader;
-    const Offset base = leads ? log_.ends.end() : sent.base_offset();
+    const bool leads = request.mode != AppendMode::follower;
+    const bool is_mirrored = request.mode == AppendMode::mirror;
+    const Offset base = leads && !is_mirrored ? log_.ends.end() : sent.base_offset();
     if (base < log_.ends.end()) {
         return fail(ErrorCode::invalid_request,
                     fmt::format("{}: batch offset {} is below the log end offset {}",
@@ -235,7 +236,8 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     const bool rolls = newest.active().must_roll(sent.size(), last, timestamp, now);
     const bool reserved = !rolls && newest.size() + sent.size() <= newest.file().reserved_end();
     const uint64_t cost = disk_cost(sent.size(), reserved);
-    const bool is_internal = !leads || sent.is_control() || is_internal_log(identity_.name);
+    const bool is_internal =
+        !leads || (sent.is_control() && !is_mirrored) || is_internal_log(identity_.name);
     const bool from_reserve = is_internal && space_.admits_from_reserve(sent.size(), cost);
     switch (from_reserve ? DirectorySpace::Room::yes : space_.admits(sent.size(), cost)) {
         case DirectorySpace::Room::yes: break;
@@ -264,7 +266,7 @@ AppendResult LogState::store(const AppendRequest& request,
     CHECK(phase_ == Phase::served, "only a served log grows");
     const BatchView sent(request.batch);
     const Offset last = base + sent.last_offset_delta();
-    const bool leads = request.mode == AppendMode::leader;
+    const bool leads = request.mode != AppendMode::follower;
     Segment& segment = log_.segments.active();
     const Journal::Place place = journal_.add_append(segment, sent.size());
     if (reserved.in_journal) directory_.journal().charge_reserve(*place.group, sent.size());
