@@ -100,6 +100,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has seen no new restore point for {{ $value | humanizeDuration }}"
+      - alert: OttlaMirrorLags
+        expr: ottla_mirror_lag_seconds > 60
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A mirror on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its source"
+      - alert: OttlaMirrorIncomplete
+        expr: ottla_mirror_stopped_partitions + ottla_mirror_missed_offsets + ottla_mirror_offsets_after_promotion + ottla_mirror_sync_problems > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A mirror on {{ $labels.instance }} does not copy everything that its source has"
       - alert: OttlaBackupLags
         expr: ottla_backup_lag_seconds{source="copy"} > 900 or ottla_backup_lag_seconds{source="segments"} > 86400
         for: 15m

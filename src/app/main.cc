@@ -47,6 +47,8 @@ constexpr std::array kVerbs = {
          kDoctorUsage},
     Verb{"migrate", migrate_command, "check: can a running Kafka cluster be replaced node by node?",
          kMigrateUsage},
+    Verb{"mirror", mirror_command, "copy another cluster with equal offsets, and switch over",
+         kMirrorUsage},
     Verb{"feature", feature_command, "list|upgrade|downgrade|disable: feature levels",
          kFeatureUsage},
     Verb{"profile", profile_command, "list|set|use|remove: named connections", kProfileUsage},

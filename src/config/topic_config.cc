@@ -12,6 +12,7 @@
 #include "base/settings/remote_storage.h"
 #include "base/settings/topic.h"
 #include "base/settings/transactions.h"
+#include "metadata/mirrors.h"
 
 namespace ottla::broker {
 
@@ -151,6 +152,9 @@ replication::PartitionConfig partition_config(const Settings& settings,
         subject_strategy(settings, overrides, topic_setting::kValueSchemaValidation,
                          topic_setting::kValueSubjectNameStrategy);
     config.rules.compression = compression(settings, overrides);
+    const metadata::MirroredTopic mirrored(overrides);
+    config.has_copied_gaps = !mirrored.mirror.empty();
+    if (mirrored.is_read_only()) config.mirror = mirrored.mirror;
     config.min_in_sync = static_cast<int32_t>(number(topic_setting::kMinInsyncReplicas));
     return config;
 }

@@ -24,11 +24,16 @@ struct RegistryResponse {
     std::string body;
 };
 
+/// A method for `call_as_mirror`: the next ids of all contexts leave a wide gap.
+inline constexpr std::string_view kSkipSchemaIds = "SKIP";
+
 class SchemaRegistry {
 public:
     /// Whether a broker of the cluster has schema.registry.listener. Otherwise every call fails.
     [[nodiscard]] virtual bool is_enabled() const = 0;
     virtual Task<RegistryResponse> call(RegistryCall call) = 0;
+    /// With every permission and in mode IMPORT, also while a mirror makes the registry read-only.
+    virtual Task<RegistryResponse> call_as_mirror(RegistryCall call) = 0;
     /// The parsed schema of a version that a call has returned. It checks no permission.
     virtual Task<Result<schemas::SchemaPtr>> parse(std::string subject, int32_t version) = 0;
 

@@ -8,6 +8,7 @@
 #include "controller/configs.h"
 #include "controller/controller_removal.h"
 #include "controller/feature_updates.h"
+#include "controller/mirrors.h"
 #include "controller/partitions.h"
 #include "controller/quotas.h"
 #include "controller/reassignments.h"
@@ -125,7 +126,8 @@ Decision<protocol::UnregisterControllerResponse> decide_one(
 Decision<protocol::IncrementalAlterConfigsResponse> decide_one(
     const Controller& controller,
     const protocol::IncrementalAlterConfigsRequest& request,
-    const Circumstances&) {
+    const Circumstances& at) {
+    if (is_mirror_change(request)) return change_mirror(controller, request, at.ids, at.wall_time);
     return incremental_alter_configs(controller.image(), controller.settings(), request,
                                      controller.configured());
 }

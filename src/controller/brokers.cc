@@ -14,6 +14,7 @@
 #include "controller/feature_updates.h"
 #include "controller/isr_changes.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 #include "metadata/topic_guards.h"
 
 namespace ottla::controller {
@@ -177,6 +178,12 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
     }
     const auto own = std::ranges::find(request.features, metadata::kOttlaVersion,
                                        &BrokerRegistrationRequest::Feature::name);
+    const std::vector<std::string> mirrors = metadata::MirrorEntry::all_names(image_);
+    if (!mirrors.empty() &&
+        (own == request.features.end() || own->max_supported_version < metadata::kMirrorLevel))
+        return fail(ErrorCode::unsupported_version,
+                    fmt::format("broker {} does not support mirrors: delete mirror {} first",
+                                request.broker_id, mirrors.front()));
     if (own != request.features.end()) {
         if (own->max_supported_version >= metadata::kTrashLevel) return {};
         const std::string topic = metadata::find_protected_topic(image_);

@@ -18,6 +18,7 @@
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "metadata/features.h"
+#include "metadata/mirrors.h"
 #include "metadata/topic_guards.h"
 #include "security/java_regex.h"
 
@@ -188,6 +189,7 @@ private:
     void remove_others() {
         for (const auto& [name, value] : before_) {
             if (name == metadata::kBalancerMoves ||
+                name.starts_with(metadata::mirror_key::kPrefix) ||
                 name == setting::kOttlaBalancerDecommission.name)
                 continue;
             if (std::ranges::find(wanted_.changes, name, &Change::name) == wanted_.changes.end()) {
@@ -230,6 +232,11 @@ private:
         TRY_STATUS(check_topic_characters(resource_.name));
         for (const auto& [name, value] : written_) {
             if (value) TRY_STATUS(check_topic_setting(name, *value));
+            // Tools that write back all that they have read also send the empty defaults.
+            const bool is_empty_default = name.starts_with(metadata::mirror_key::kPrefix) &&
+                                          value.value_or("") == metadata::text_in(before_, name);
+            if (!is_empty_default)
+                TRY_STATUS(metadata::check_not_mirror_setting(image_, resource_.name, name));
         }
         TRY_STATUS(check_topic_overrides(settings_, after_));
         TRY_STATUS(check_tiering_settings(settings_, resource_.name, before_, after_));

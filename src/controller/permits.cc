@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/settings/balancer.h"
+#include "controller/mirrors.h"
 #include "controller/refusal.h"
 #include "controller/request_summary.h"
 #include "controller/trash.h"
@@ -187,6 +188,16 @@ void withhold(const Judge& judge,
 void withhold(const Judge& judge,
               protocol::IncrementalAlterConfigsRequest& request,
               protocol::IncrementalAlterConfigsResponse& refused) {
+    const auto is_of_mirror = [](const auto& one) {
+        return one.resource_type == kMirrorResourceType;
+    };
+    if (std::ranges::any_of(request.resources, is_of_mirror)) {
+        if (is_mirror_change(request) && judge.allows_cluster(Operation::cluster_action)) return;
+        const Error why = not_authorized(ResourceType::cluster);
+        for (const auto& one : std::exchange(request.resources, {}))
+            refused.responses.push_back(
+                {wire_code(why.code), why.detail, one.resource_type, one.resource_name});
+    }
     withhold_configs(judge, request, refused);
 }
 

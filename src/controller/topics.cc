@@ -14,6 +14,7 @@
 #include "controller/tiering_rules.h"
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 #include "metadata/topic_guards.h"
 #include "ottla/check.h"
 
@@ -160,6 +161,8 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
         }
         TRY_STATUS(check_topic_setting(config.name, *config.value));
         TRY_STATUS(metadata::check_extension_setting(image_, config.name));
+        if (!config.value->empty())
+            TRY_STATUS(metadata::check_not_mirror_setting(image_, topic.name, config.name));
         records.emplace_back(
             protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), topic.name,
                                    config.name, config.value});

@@ -18,6 +18,7 @@
 #include "controller/refusal.h"
 #include "controller/tiering_rules.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 #include "metadata/trash.h"
 
 namespace ottla::controller {
@@ -182,6 +183,10 @@ protocol::CreateTopicsRequest plain_request(const TrashEntry& entry,
                                             const Undelete& wanted,
                                             int32_t leader) {
     ConfigValues config = entry.topic_config();
+    // A mirrored topic comes back as an ordinary one: its mirror may be gone, or have a new copy.
+    std::erase_if(config, [](const auto& one) {
+        return one.first.starts_with(metadata::mirror_key::kPrefix);
+    });
     if (!entry.deleted()) {
         // The settings are unknown, and no default may discard what was kept.
         const CoordinatorTopic* const internal = find_system_topic(wanted.name);

@@ -23,6 +23,7 @@ struct Response {
     long status = 0;
     std::string body;
     std::string location;
+    curl_off_t retry_after = 0;
 };
 
 size_t take_bytes(char* bytes, size_t /*one*/, size_t size, void* into) {
@@ -58,6 +59,7 @@ Result<Response> fetch_once(const Curl& curl,
     curl.easy_getinfo(handle.get(), CURLINFO_REDIRECT_URL, &location);
     if (location != nullptr) response.location = location;
     response.status = handle.status();
+    curl.easy_getinfo(handle.get(), CURLINFO_RETRY_AFTER, &response.retry_after);
     return response;
 }
 
@@ -82,7 +84,8 @@ Result<std::string> http_fetch(WebRequest request,
         CurlHandle handle(*curl, request.url);
         if (request.form) {
             handle.add_header("Authorization: " + request.form->authorization);
-            handle.set(CURLOPT_POSTFIELDS, request.form->body.c_str());
+            if (!request.form->body.empty())
+                handle.set(CURLOPT_POSTFIELDS, request.form->body.c_str());
         }
         handle.set_proxy(address, defaults);
         if (address.is_https) handle.set_tls(request);
@@ -90,7 +93,11 @@ Result<std::string> http_fetch(WebRequest request,
             fetch_once(*curl, handle, deadline - std::chrono::steady_clock::now(), is_abandoned));
         if (response.status == 200) return std::move(response.body);
         if (response.location.empty() || request.form) {
-            return failure(fmt::format("the server returned HTTP status {}", response.status));
+            const std::string delay = response.retry_after > 0
+                                          ? fmt::format("{}{}", kRetryAfter, response.retry_after)
+                                          : "";
+            return failure(
+                fmt::format("the server returned HTTP status {}{}", response.status, delay));
         }
         request.url = std::move(response.location);
     }

@@ -13,6 +13,7 @@
 #include "base/retention_limit.h"
 #include "base/settings/topic.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 
 namespace ottla::metadata {
 
@@ -126,7 +127,9 @@ Status check_topic_creation(const Settings& settings,
 Status check_topic_deletion(const MetadataImage& image,
                             const Settings& settings,
                             std::string_view topic) {
-    TRY_STATUS(check_not_registry_topic(image, topic, "deleted"));
+    // The mirror copies it again.
+    if (!MirroredTopic(image, topic).is_read_only())
+        TRY_STATUS(check_not_registry_topic(image, topic, "deleted"));
     if (topic == kRemoteMetadataTopic.name && settings.flag(setting::kRemoteLogStorageSystemEnable))
         return internal_topic_error(topic,
                                     "cannot be deleted while tiered storage is enabled: no remote "
@@ -140,6 +143,7 @@ Status check_topic_deletion(const MetadataImage& image,
 
 Status check_record_deletion(const MetadataImage& image, std::string_view topic) {
     TRY_STATUS(check_not_registry_topic(image, topic, "truncated"));
+    TRY_STATUS(check_not_mirrored(image, topic, "be truncated"));
     if (find_system_topic(topic) != nullptr)
         return internal_topic_error(topic, "cannot be truncated");
     return check_unprotected(image, topic, "be truncated");
@@ -147,6 +151,7 @@ Status check_record_deletion(const MetadataImage& image, std::string_view topic)
 
 Status check_more_partitions(const MetadataImage& image, std::string_view topic) {
     TRY_STATUS(check_not_registry_topic(image, topic, "given more partitions"));
+    TRY_STATUS(check_not_mirrored(image, topic, "get more partitions"));
     if (find_system_topic(topic) == nullptr) return {};
     return internal_topic_error(
         topic, "cannot get more partitions: the state would be looked for in the wrong ones");

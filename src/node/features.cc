@@ -8,6 +8,7 @@
 #include "features/fetch/fetch.h"
 #include "features/followers/replicas.h"
 #include "features/groups/feature.h"
+#include "features/mirroring/mirroring.h"
 #include "features/observability/admin.h"
 #include "features/produce/produce.h"
 #include "features/registry/registry.h"
@@ -33,6 +34,8 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     registry::RegistryFeature registry =
         registry::make_registry(frontend, groups.reporter, forwarded);
     rest::RestFeature rest = rest::make_rest(frontend, registry.schemas, forwarded);
+    shard.add(
+        mirroring::make_mirroring(frontend, groups.mirrored_offsets, registry.schemas, forwarded));
     // In this order, HTTP requests are drained while the registry runs, and their waits end before the listeners close.
     shard.add(std::move(rest.feature));
     const auto add_listener = [&](const broker::HttpListenerKey& key, web::Api& api) {

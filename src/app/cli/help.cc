@@ -154,6 +154,23 @@ Examples:
 Examples:
   $ ottla migrate check --bootstrap-server kafka:9092
 )"},
+    {"mirror", R"(
+  All of these go to the destination. A mirrored topic is read-only there until it is promoted.
+  --source-config FILE   the client properties for the source: TLS and the login
+  --set K=V              topics.include, topics.exclude, groups.include, groups.exclude,
+                         topic.properties.exclude, acls.enable, follow.log.start, sync.interval.ms,
+                         max.bytes.per.second, schema.registry.url
+  --adopt                continues local topics that have the source's records, for a failback
+  --accept-loss          continues stopped partitions at their local end
+  promote                waits until the source is idle and all is copied; stop its clients first
+  failover               does not need the source, and gives up what has not arrived
+  --execute              without it, promote and failover only show a preview
+
+Examples:
+  $ ottla mirror create old --source kafka:9092 --set 'topics.include=orders.*'
+  $ ottla mirror describe old
+  $ ottla mirror promote old --all-topics --execute
+)"},
     {"feature", R"(
   LEVEL       a number; for metadata.version also a release, such as 4.3 or 4.3-IV0
   --dry-run   only ask the controller whether it would accept the change

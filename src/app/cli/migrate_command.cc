@@ -92,7 +92,7 @@ private:
         if (!is_kraft_) {
             add(State::problem, "version",
                 "the cluster has no metadata.version: it uses ZooKeeper, or is not Apache Kafka",
-                "migrate it to KRaft with Apache Kafka 3.9");
+                "migrate it to KRaft with Apache Kafka 3.9, or copy it with `ottla mirror`");
         } else if (version < metadata::kMinMetadataVersion) {
             add(State::problem, "version",
                 fmt::format("metadata.version is {}, and Ottla requires 3.9-IV0", name),
@@ -112,7 +112,10 @@ private:
             add(State::problem, "features",
                 fmt::format("{} is {}, and Ottla supports at most {}", feature, state.finalized,
                             max),
-                fmt::format("ottla feature downgrade {}={}", feature, max));
+                fmt::format("ottla feature downgrade {}={}{}", feature, max,
+                            feature == "mirror.version"
+                                ? ", after removing Kafka's mirrors; `ottla mirror` replaces them"
+                                : ""));
         }
         co_return Status();
     }

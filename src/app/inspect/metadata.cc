@@ -6,6 +6,7 @@
 
 #include "app/inspect/batches.h"
 #include "app/inspect/printers.h"
+#include "metadata/mirrors.h"
 #include "protocol/message.h"
 #include "protocol/metadata_frame.h"
 #include "records/control.h"
@@ -74,7 +75,11 @@ Result<Decoded> decode_data(const Record& record, std::string_view path) {
     if (!record.value) return fail(ErrorCode::malformed, "the metadata record has no value");
     if (folder_of(path).starts_with(remote::kMetadataTopic))
         return decode_remote(Buffer::copy_of(*record.value));
-    TRY(const auto framed, protocol::decode_metadata_record(Buffer::copy_of(*record.value)));
+    TRY(auto framed, protocol::decode_metadata_record(Buffer::copy_of(*record.value)));
+    auto* const config = std::get_if<protocol::ConfigRecord>(&framed.record);
+    if (config != nullptr && config->value &&
+        config->resource_name.starts_with(metadata::kMirrorLoginPrefix))
+        config->value = "[hidden]";
     return std::visit(
         [&framed]<class R>(const R& one) {
             return Decoded{R::kName, framed.version, protocol::to_json(framed.version, one)};

@@ -97,6 +97,12 @@ constexpr Setting kRows[] = {
      "Whether share groups obey the record headers ottla-deliver-at and ottla-expires-at."},
     {topic_setting::kOttlaDeliveryMaxDelayMs, int64, "86400000", "0..", kDynamic,
      "How far in the future the header ottla-deliver-at may be."},
+    {"ottla.mirror.name", string, "", "", kDynamic,
+     "The mirror that copies this topic, which only `ottla mirror` sets."},
+    {"ottla.mirror.source.topic.id", string, "", "", kDynamic,
+     "The id of a mirrored topic at its source, which only `ottla mirror` sets."},
+    {"ottla.mirror.state", string, "", "", kDynamic,
+     "Whether a mirrored topic is mirroring, paused or promoted, which only `ottla mirror` sets."},
     {topic_setting::kPreallocate, boolean, "false", "", kDynamic,
      "Whether a new segment allocates segment.bytes on disk with its first record, provided that "
      "is at most half of the free space. Unused space is released when the segment rolls."},

@@ -11,6 +11,7 @@
 #include "base/settings/logs.h"
 #include "base/time_slice.h"
 #include "config/cordoned.h"
+#include "controller/mirrors.h"
 #include "controller/refusal.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
@@ -45,6 +46,9 @@ std::optional<Status> answer_here(
     const AdminContext& context,
     const IncrementalAlterConfigsRequest& request,
     const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
+    if (resource.resource_type == controller::kMirrorResourceType && context.office == nullptr)
+        return Status(fail(ErrorCode::invalid_request,
+                           fmt::format("Unknown resource type {}", resource.resource_type)));
     if (resource.resource_type != kBrokerLogger) return std::nullopt;
     const auto needed = context.office != nullptr ? security::Operation::cluster_action
                                                   : security::Operation::alter_configs;
@@ -174,6 +178,7 @@ std::string_view kind_of(int8_t resource_type) {
 /// Names only: values may be secrets.
 template <class Resource>
 void log_change(const AdminContext& context, const Resource& resource, int16_t code) {
+    if (resource.resource_type == controller::kMirrorResourceType) return;
     constexpr size_t kMostNamed = 10;
     std::vector<std::string_view> names;
     for (const auto& config : resource.configs) {

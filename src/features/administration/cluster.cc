@@ -4,12 +4,14 @@
 
 #include "base/loopback.h"
 #include "base/printable.h"
+#include "client/mirrors.h"
 #include "contracts/console_calls.h"
 #include "contracts/health_report.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
 #include "shard/controller_client.h"
+#include "web/forwarded_calls.h"
 
 namespace ottla::server {
 
@@ -91,6 +93,18 @@ void add_own_view(const Context& context,
     }
 }
 
+/// Unlike the other calls, these come from clients.
+Task<broker::ConsoleResult> serve_mirror_command(Context context, broker::ConsoleCall call) {
+    const bool alters = call.name == client::kAlterMirrors;
+    if (!context.may_cluster(alters ? security::Operation::alter : security::Operation::describe))
+        co_return web::forwarded_result(
+            fail(ErrorCode::cluster_authorization_failed,
+                 fmt::format("this needs {} on the cluster", alters ? "Alter" : "Describe")));
+    call.user = context.session.principal;
+    call.client_host = context.session.peer.host;
+    co_return co_await AdminContext(context).feature().console().serve_forwarded(std::move(call));
+}
+
 template <class Response>
 void log_voter_change(const Context& context,
                       int32_t voter,
@@ -109,8 +123,13 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     Context context, protocol::DescribeClusterRequest request) {
     protocol::DescribeClusterResponse response;
     if (!request.console_call.name.empty()) {
-        if (context.office == nullptr && context.session.is_on_node_listener &&
-            context.may_cluster(security::Operation::cluster_action)) {
+        const std::string& name = request.console_call.name;
+        if (context.office == nullptr &&
+            (name == client::kAlterMirrors || name == client::kDescribeMirrors)) {
+            response.console_result =
+                co_await serve_mirror_command(context, std::move(request.console_call));
+        } else if (context.office == nullptr && context.session.is_on_node_listener &&
+                   context.may_cluster(security::Operation::cluster_action)) {
             broker::ConsoleCallServer& console = AdminContext(context).feature().console();
             response.console_result =
                 co_await console.serve_forwarded(std::move(request.console_call));

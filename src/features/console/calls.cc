@@ -2,6 +2,7 @@
 #include "features/console/calls.h"
 
 #include "features/console/change_log.h"
+#include "features/console/mirror_calls.h"
 
 namespace ottla::console {
 
@@ -31,6 +32,7 @@ constexpr CallRow kCalls[] = {
     {"Replicas", Reach::describe, call_replicas},
     {"Timestamps", Reach::describe, call_timestamps},
     {"Records", Reach::read, call_records},
+    {"Mirrors", Reach::describe, call_mirrors},
     {"Subjects", Reach::describe, call_subjects},
     {"Subject", Reach::read, call_subject},
     {"SchemaDifference", Reach::read, call_schema_difference},

@@ -13,7 +13,7 @@ ottla_module(groups PROTOCOL COLD
     UNIT share/share_groups.cc share/share_groups_state.cc streams/streams_checks.cc streams/streams_groups.cc
         streams/streams_heartbeat.cc streams/streams_responses.cc
     UNIT group_activity.cc group_coordinators.cc group_requests.cc groups.cc groups_admin.cc groups_migration.cc
-        hosted_groups.cc
+        hosted_groups.cc mirrored_offsets.cc
     UNIT handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc handlers/group_offsets.cc
         handlers/groups.cc handlers/transaction_offsets.cc transaction_offsets.cc
     UNIT handlers/heartbeat_apis.cc

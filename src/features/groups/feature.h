@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "contracts/group_report.h"
+#include "contracts/mirrored_offsets.h"
 #include "contracts/transaction_entry.h"
 #include "server/frontend.h"
 
@@ -14,6 +15,7 @@ namespace ottla::broker {
 struct GroupsFeature {
     std::unique_ptr<Feature> feature;
     GroupReporter& reporter;
+    MirroredOffsets& mirrored_offsets;
 };
 
 GroupsFeature make_groups(const Services& services,

@@ -241,8 +241,8 @@ GroupsFeature make_groups(const Services& services,
                           const ShareReporter& share_reporter) {
     auto groups = std::make_unique<GroupCoordinators>(services, frontend, transactions, share_state,
                                                       share_reporter);
-    GroupReporter& reporter = *groups;
-    return {std::move(groups), reporter};
+    GroupCoordinators& made = *groups;
+    return {std::move(groups), made, made};
 }
 
 }  // namespace ottla::broker

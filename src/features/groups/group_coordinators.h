@@ -7,6 +7,7 @@
 #include <string>
 
 #include "contracts/group_report.h"
+#include "contracts/mirrored_offsets.h"
 #include "contracts/transaction_entry.h"
 #include "coordinator/coordinators.h"
 #include "features/groups/hosted_groups.h"
@@ -23,7 +24,10 @@ class ShareStateDriver;
 
 coordinator::GroupSettings group_settings(const Settings& settings);
 
-class GroupCoordinators final : public Coordinators, public GroupReporter, private MarkerWriter {
+class GroupCoordinators final : public Coordinators,
+                                public GroupReporter,
+                                public MirroredOffsets,
+                                private MarkerWriter {
 public:
     GroupCoordinators(const Services& services,
                       server::Frontend& frontend,
@@ -43,6 +47,7 @@ public:
                   std::vector<GroupRebalances>& rebalances) const override;
     [[nodiscard]] Task<GroupActivity> activity() const override;
     Task<std::optional<bool>> has_members(PartitionKey key, std::string group) override;
+    Task<Result<bool>> commit_mirrored(const MirroredGroup& group) override;
 
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
     [[nodiscard]] const ShareReporter& share_reporter() const override { return share_reporter_; }

@@ -43,6 +43,7 @@ StateRecord offset_record(const std::string& group,
     value.metadata = offset.metadata;
     value.commit_timestamp = offset.committed_at.value();
     value.topic_id = offset.topic_id;
+    value.ottla_mirrored = offset.is_mirrored;
     if (offset.expires_at) value.expire_timestamp = offset.expires_at->value();
     const int16_t version = offset.expires_at ? kOffsetVersionWithExpiry : kOffsetVersion;
     return {protocol::encode_record_key(protocol::OffsetCommitKey{group, topic, partition}),

@@ -14,6 +14,7 @@
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
 #include "health/backup.h"
+#include "health/mirrors.h"
 #include "remote/backup/saved_metadata.h"
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
@@ -139,6 +140,7 @@ Task<std::vector<health::Condition>> Admin::conditions() {
     const auto work = [](Admin& first) { return first.health_.node_state(); };
     const health::NodeState node = co_await on(ShardIndex{0}, work);
     std::vector<health::Condition> found = node.conditions();
+    health::add_mirror_conditions(monitor_.instance_on(ShardIndex{0}).metrics(), found);
     if (!node_.object_stores.empty()) {
         const Metrics& metrics = monitor_.instance_on(ShardIndex{0}).metrics();
         std::ranges::move(

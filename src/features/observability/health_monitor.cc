@@ -11,6 +11,7 @@
 #include "base/settings/topic.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "health/mirrors.h"
 #include "metadata/extensions.h"
 #include "ottla/metrics.h"
 #include "ottla/workers.h"
@@ -179,6 +180,8 @@ Task<health::ClusterState> HealthMonitor::local_view(health::NodeState node) {
         view.ottla_active_controller = node.active_controller.value();
     view.ottla_problems = node.address_problems;
     view.ottla_conditions = node.conditions();
+    health::add_mirror_conditions(shards_.instance_on(ShardIndex{0}).metrics(),
+                                  view.ottla_conditions);
     for (const auto& [id, known] : services_.metadata.image().brokers) {
         view.brokers.push_back({.broker_id = id.value(), .is_fenced = known->fenced});
         state.survey.brokers.push_back({.id = id.value(), .is_fenced = known->fenced});

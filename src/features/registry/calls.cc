@@ -87,6 +87,14 @@ Task<broker::RegistryResponse> Calls::call(broker::RegistryCall call) {
     co_return response;
 }
 
+Task<broker::RegistryResponse> Calls::call_as_mirror(broker::RegistryCall call) {
+    // That also creates the topic.
+    const Result<Snapshot> caught_up = co_await store_.catch_up(runtime_.now() + kReadTimeout);
+    if (!caught_up) co_return to_response(store_error(caught_up.error()));
+    call.method.insert(0, kMirrorMethodPrefix);
+    co_return co_await change(call);
+}
+
 Task<Calls::Evaluation> Calls::read(const broker::RegistryCall& call, const Request& request) {
     if (request.freshness == Freshness::none)
         co_return co_await evaluate(call, request, Stage::shard);

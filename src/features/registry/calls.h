@@ -23,6 +23,7 @@ public:
 
     [[nodiscard]] bool is_enabled() const override;
     Task<broker::RegistryResponse> call(broker::RegistryCall call) override;
+    Task<broker::RegistryResponse> call_as_mirror(broker::RegistryCall call) override;
     Task<Result<schemas::SchemaPtr>> parse(std::string subject, int32_t version) override;
 
 private:

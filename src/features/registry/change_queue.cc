@@ -6,6 +6,7 @@
 
 #include "config/node_facts.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 #include "shard/metadata_view.h"
 #include "web/forwarded_calls.h"
 
@@ -37,9 +38,10 @@ Task<Status> ChangeQueue::confirm_leader(Instant deadline) {
     const metadata::MetadataImage& image = services_.metadata.image();
     const metadata::Partition* const partition =
         image.partition(metadata::kSchemasTopic, PartitionIndex{0});
-    // An external registry's topic is not ours to write.
+    // An external registry's topic is not ours to write, and neither is a mirror's.
     if (partition == nullptr || partition->replicas.size() == 1 ||
-        !metadata::has_schema_registry(image))
+        !metadata::has_schema_registry(image) ||
+        metadata::MirroredTopic(image, metadata::kSchemasTopic).is_read_only())
         co_return Status();
     const Instant due = std::max(next_proof_, runtime().now());
     if (due > runtime().now()) CO_TRY_STATUS(co_await background_.sleep_for(due - runtime().now()));

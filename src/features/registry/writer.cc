@@ -12,6 +12,7 @@
 #include "config/node_facts.h"
 #include "coordinator/state_partition.h"
 #include "metadata/extensions.h"
+#include "metadata/mirrors.h"
 #include "ottla/workers.h"
 #include "records/records.h"
 #include "shard/limit_log.h"
@@ -33,27 +34,55 @@ struct Decided {
     std::vector<TopicRecord> records;
 };
 
+/// Who else writes the schemas.
+struct OtherWriters {
+    bool has_external = false;
+    std::string mirror;
+};
+
+/// Mirrored records may name schemas that never arrived.
+std::vector<TopicRecord> skip_ids(const State& state) {
+    constexpr int32_t kSkippedIds = 100'000;
+    Change change(state);
+    for (const std::string_view context : state.contexts()) {
+        const int32_t id = state.max_id(context);
+        change.raise_max_id(context, id + std::min(kSkippedIds, (INT32_MAX - id) / 2));
+    }
+    return std::move(change.records());
+}
+
 /// Each call sees the changes of those before it.
 Decided decide_changes(const Changes& changes,
                        State state,
-                       const ApiOptions& options,
+                       ApiOptions options,
                        SchemaCache& cache,
-                       bool is_read_only) {
+                       const OtherWriters& others) {
     Decided decided;
     bool needs_proof = false;
     size_t bytes = 0;
-    for (const broker::RegistryCall& call : changes.calls) {
+    for (broker::RegistryCall call : changes.calls) {
+        options.imports = call.method.starts_with(kMirrorMethodPrefix);
+        if (options.imports) call.method.erase(0, kMirrorMethodPrefix.size());
         const ApiResult<Request> request = route_call(call);
         Permissions everything;
         Outcome outcome{"{}"};
         if (call.method.empty()) {
             needs_proof = true;
+        } else if (options.imports && call.method == broker::kSkipSchemaIds) {
+            outcome.records = skip_ids(state);
         } else if (!request) {
             outcome.result = std::unexpected(request.error());
         } else {
             outcome = execute(*request, {state, options, everything, Stage::writer, &cache});
         }
-        if (is_read_only && !outcome.records.empty())
+        if (others.mirror.empty() == options.imports && !outcome.records.empty())
+            outcome = {api_error(
+                kNotPermitted,
+                options.imports
+                    ? "No mirror copies the schemas any more"
+                    : "The registry is read-only while its schemas are copied by mirror " +
+                          others.mirror)};
+        if (others.has_external && !outcome.records.empty())
             outcome = {api_error(kNotPermitted,
                                  "The registry is read-only while another one runs: group "
                                  "schema-registry has members")};
@@ -127,15 +156,17 @@ Task<Result<Responses>> Writer::decide_and_append(const Changes& changes) {
     if (partition == nullptr || partition->leader != services_.node.id ||
         partition->leader_epoch != changes.epoch)
         co_return fail(ErrorCode::not_leader_or_follower, "the leader of _schemas has changed");
-    const bool is_read_only = co_await external_.is_running();
+    OtherWriters others;
+    others.has_external = co_await external_.is_running();
     const Result<Snapshot> seen = co_await store_.catch_up(runtime().now() + kLeaderLoadTimeout);
     if (!seen) co_return fail(ErrorCode::request_timed_out, seen.error().detail);
+    others.mirror = metadata::mirror_of_schemas(services_.metadata.image());
     const ApiOptions options = api_options(services_);
     if (seen->state->memory_size() >= options.max_state_bytes)
         services_.limits.reached(broker::Limit::schema_memory, options.max_state_bytes);
     Responses responses;
     auto work = [&, now = runtime().wall_time()] {
-        Decided decided = decide_changes(changes, *seen->state, options, cache_, is_read_only);
+        Decided decided = decide_changes(changes, *seen->state, options, cache_, others);
         responses = std::move(decided.responses);
         return pack_records(decided.records, options.max_record_bytes, now);
     };

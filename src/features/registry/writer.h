@@ -14,6 +14,9 @@
 
 namespace ottla::registry {
 
+/// Marks the calls of a mirror. No HTTP method has a space.
+inline constexpr std::string_view kMirrorMethodPrefix = "MIRROR ";
+
 ApiOptions api_options(const broker::Services& services);
 
 class Writer final : public broker::Sharded {

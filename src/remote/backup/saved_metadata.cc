@@ -6,6 +6,7 @@
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
 #include "base/settings/object_store.h"
+#include "metadata/mirrors.h"
 #include "metadata/trash.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
@@ -18,6 +19,8 @@ bool is_worth_saving(const protocol::MetadataRecord& record) {
     const auto* const config = std::get_if<protocol::ConfigRecord>(&record);
     if (config == nullptr)
         return !std::holds_alternative<protocol::RegisterControllerRecord>(record);
+    // It is a secret. Without it, a restored mirror also waits until the operator starts it again.
+    if (config->resource_name.starts_with(metadata::kMirrorLoginPrefix)) return false;
     // A restored cluster has none of the logs in the trash.
     if (config->resource_type == static_cast<int8_t>(metadata::ResourceType::topic))
         return !config->resource_name.starts_with(metadata::kTrashPrefix);

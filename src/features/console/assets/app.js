@@ -5,6 +5,7 @@ import { aclsPage } from "./acls.js";
 import { loadSession, logIn, logOut } from "./api.js";
 import { h, route } from "./dom.js";
 import { groupPage, groupsPage } from "./groups.js";
+import { mirrorPage, mirrorsPage } from "./mirrors.js";
 import { brokerPage, overviewPage } from "./overview.js";
 import { Page } from "./page.js";
 import { subjectPage, subjectsPage } from "./schemas.js";
@@ -22,6 +23,7 @@ const SECTIONS = /** @type {const} */ ([
   ["schemas", "Schemas"],
   ["groups", "Groups"],
   ["transactions", "Transactions"],
+  ["mirrors", "Mirrors"],
   ["settings", "Settings"],
   ["acls", "ACLs"],
 ]);
@@ -38,6 +40,7 @@ const ROUTES = {
   ],
   groups: ["groups", (page, id) => (id === undefined ? groupsPage(page) : groupPage(page, id))],
   transactions: ["transactions", transactionsPage],
+  mirrors: ["mirrors", (page, name) => (name ? mirrorPage(page, name) : mirrorsPage(page))],
   settings: ["settings", settingsPage],
   acls: ["acls", aclsPage],
 };

@@ -16,6 +16,7 @@ CommittedOffset stored(const RecordPlace& place, const protocol::OffsetCommitVal
     if (value.expire_timestamp != -1) offset.expires_at = WallTime{value.expire_timestamp};
     offset.place = place.offset;
     offset.topic_id = value.topic_id;
+    offset.is_mirrored = value.ottla_mirrored;
     return offset;
 }
 

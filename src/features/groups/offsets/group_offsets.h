@@ -21,6 +21,7 @@ namespace ottla::coordinator {
 struct CommittedOffset {
     int64_t offset = 0;
     int32_t leader_epoch = -1;
+    bool is_mirrored = false;
     std::string metadata;
     WallTime committed_at;
     /// Only commits of versions 2 to 4 bring their own end of life.

@@ -118,6 +118,7 @@ Response Groups::record(const Request& request,
             if (code != ErrorCode::none) continue;
             const CommittedOffset offset{one.committed_offset,
                                          one.committed_leader_epoch,
+                                         false,
                                          one.committed_metadata.value_or(""),
                                          now,
                                          expires_at,
@@ -165,6 +166,50 @@ void Groups::commit(Ticket ticket,
     auto response =
         record<protocol::OffsetCommitResponse>(request, who, rule, now, expires_at, write);
     finish(ticket, std::move(response), std::move(write), turn);
+}
+
+void Groups::commit_mirrored(Ticket ticket,
+                             const protocol::OffsetCommitRequest& request,
+                             const std::vector<WallTime>& adopted_at,
+                             Turn step) {
+    const std::string& group = request.group_id;
+    const Committer nobody{group, request.member_id, request.group_instance_id, -1};
+    ErrorCode code = commit_rule(nobody, request.kMaxVersion).error == ErrorCode::none
+                         ? check_growth(request, step.moment.now)
+                         : ErrorCode::non_empty_group;
+    if (code != ErrorCode::none) return step.effects.reply(ticket, code);
+    Write write{.atomic = false};
+    for (size_t i = 0; i < request.topics.size(); ++i) {
+        const auto& topic = request.topics[i];
+        for (const auto& one : topic.partitions) {
+            const CommittedOffset* old = offsets_.find(group, topic.name, one.partition_index);
+            if (old != nullptr && old->is_of_other_topic(topic.topic_id)) old = nullptr;
+            const bool is_clients =
+                offsets_.has_open(group, topic.name, one.partition_index) ||
+                (old != nullptr && !old->is_mirrored && old->committed_at >= adopted_at.at(i));
+            if (is_clients && !settings_.faults.planted("mirror-over-commits")) {
+                code = ErrorCode::non_empty_group;
+                continue;
+            }
+            // The source's leader epochs mean nothing here.
+            const CommittedOffset offset{.offset = one.committed_offset,
+                                         .is_mirrored = true,
+                                         .metadata = one.committed_metadata.value_or(""),
+                                         .committed_at = step.moment.wall,
+                                         .topic_id = topic.topic_id};
+            // One that does not change is written again long before it would expire.
+            const bool is_current = old != nullptr && old->is_mirrored &&
+                                    old->offset == offset.offset &&
+                                    old->metadata == offset.metadata &&
+                                    offset.committed_at.value() - old->committed_at.value() <
+                                        settings_.offsets_retention_ms / 8;
+            if (!is_current)
+                write.records.push_back(
+                    offset_record(group, topic.name, one.partition_index, offset));
+        }
+    }
+    if (write.records.empty()) return step.effects.reply(ticket, code, offsets_.changed(group));
+    finish(ticket, code, std::move(write), step);
 }
 
 void Groups::commit_in_transaction(Ticket ticket,

@@ -63,6 +63,8 @@ struct ApiOptions {
     std::string cluster_id{};
     size_t max_record_bytes = SIZE_MAX;
     size_t max_state_bytes = SIZE_MAX;
+    /// Every subject is in mode IMPORT.
+    bool imports = false;
 };
 
 struct Route;

@@ -115,6 +115,7 @@ Options Call::config() const {
 }
 
 std::string Call::mode() const {
+    if (options.imports) return "IMPORT";
     const auto mode_of = [this](std::string_view scope) {
         const Options* const stored = state.options_in_effect(OptionKind::mode, scope);
         return stored == nullptr ? "READWRITE" : stored->text("mode");

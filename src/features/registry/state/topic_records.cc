@@ -224,12 +224,15 @@ void Change::put(const Version& version) {
     records_.push_back({key_of_version(version.subject, version.number), out.take()});
 }
 
+void Change::raise_max_id(std::string_view context, int32_t id) {
+    records_.push_back({close_key(open_key("NOOP").key(kMaxIdMember).text(context)),
+                        JsonWriter().open('{').key("id").number(id).close('}').take()});
+}
+
 void Change::erase(const Version& version) {
     const std::string_view context = context_of(version.subject);
-    if (version.id == state_.max_id(context) && !std::exchange(has_max_id_, true)) {
-        records_.push_back({close_key(open_key("NOOP").key(kMaxIdMember).text(context)),
-                            JsonWriter().open('{').key("id").number(version.id).close('}').take()});
-    }
+    if (version.id == state_.max_id(context) && !std::exchange(has_max_id_, true))
+        raise_max_id(context, version.id);
     add_tombstones(key_of_version(version.subject, version.number));
 }
 

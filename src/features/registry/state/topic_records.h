@@ -50,6 +50,8 @@ public:
     void put_options(OptionKind kind, const std::string& scope, const Options& options);
     void erase_options(OptionKind kind, const std::string& scope);
     void erase_context(std::string_view context);
+    /// No id up to this one is assigned any more.
+    void raise_max_id(std::string_view context, int32_t id);
 
     [[nodiscard]] std::vector<TopicRecord>& records() { return records_; }
 

@@ -53,7 +53,7 @@ protected:
 };
 
 TEST_F(GroupRecords, AnOffsetIsVersionFourOrOneWhenItExpiresByItself) {
-    CommittedOffset offset{5, 2, "noted", WallTime{7}, std::nullopt, {}, {}};
+    CommittedOffset offset{5, 2, false, "noted", WallTime{7}, std::nullopt, {}, {}};
     offset.topic_id.bytes.fill('i');
     // type, "g", "t", partition; version, offset, epoch, metadata, commit time, the id as tag 0
     const StateRecord record = offset_record("g", "t", 1, offset);

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// MirroredOffsets: stores the offsets that a mirror has read at its source. Implemented by
+// features/groups.
+//
+// Invariant: they replace no client's commit, change no group with members, and move a share group
+// only forward.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ottla/result.h"
+#include "ottla/task.h"
+#include "shard/placement.h"
+
+namespace ottla::broker {
+
+struct MirroredOffset {
+    PartitionKey partition;
+    Offset offset;
+    std::string metadata{};
+};
+
+struct MirroredGroup {
+    std::string id;
+    bool is_share = false;
+    std::vector<MirroredOffset> offsets{};
+};
+
+class MirroredOffsets {
+public:
+    /// On any shard of the group's coordinator. True if the group has moved here, so that some were not taken.
+    virtual Task<Result<bool>> commit_mirrored(const MirroredGroup& group) = 0;
+
+protected:
+    ~MirroredOffsets() = default;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// The group coordinator's side of contracts/mirrored_offsets.h.
+#include "config/internal_topic_names.h"
+#include "coordinator/java_string.h"
+#include "features/groups/group_coordinators.h"
+#include "features/groups/share/share_state_driver.h"
+#include "metadata/mirrors.h"
+#include "shard/metadata_view.h"
+
+namespace ottla::broker {
+namespace {
+
+/// Null if the topic was deleted or promoted.
+metadata::TopicPtr mirrored_topic(const metadata::MetadataImage& image, const PartitionKey& key) {
+    metadata::TopicPtr topic = image.topic(key.topic_id);
+    const bool is_mirrored = topic && topic->partition(key.index) != nullptr &&
+                             metadata::MirroredTopic(image, topic->name).is_read_only();
+    return is_mirrored ? topic : nullptr;
+}
+
+Task<Result<bool>> advance_share_group(ShareStateDriver& driver,
+                                       metadata::ImagePtr image,
+                                       PartitionKey key,
+                                       const MirroredGroup& group) {
+    if (image->feature("share.version") == 0)
+        co_return fail(ErrorCode::unsupported_version,
+                       "share groups are not enabled in this cluster");
+    std::map<PartitionKey, Offset> wanted;
+    std::vector<PartitionKey> keys;
+    for (const MirroredOffset& one : group.offsets) {
+        if (mirrored_topic(*image, one.partition) &&
+            wanted.emplace(one.partition, one.offset).second)
+            keys.push_back(one.partition);
+    }
+    const auto states = co_await driver.read_progress(group.id, std::move(keys));
+    coordinator::ShareStateChange change{.kind = coordinator::ShareStateChange::Kind::alter_offsets,
+                                         .group = group.id};
+    bool has_moved = false;
+    for (const ShareStateResult& state : states) {
+        if (state.error != ErrorCode::none) co_return fail(state.error, state.message);
+        const Offset offset = wanted.at(state.partition);
+        has_moved = has_moved || state.start_offset > offset;
+        if (state.start_offset < offset)
+            change.offsets[state.partition.topic_id][state.partition.index.value()] =
+                offset.value();
+    }
+    if (change.offsets.empty()) co_return has_moved;
+    const auto done = co_await driver.apply(key, std::move(change));
+    if (!done && (done.error().code == ErrorCode::non_empty_group ||
+                  done.error().code == ErrorCode::group_id_not_found))
+        co_return true;
+    if (!done) co_return std::unexpected(done.error());
+    if (!done->failures.empty()) co_return std::unexpected(done->failures.begin()->second);
+    co_return has_moved;
+}
+
+}  // namespace
+
+Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group) {
+    const metadata::ImagePtr image = metadata_.image_pointer();
+    const metadata::TopicPtr offsets = image->topic(kGroupTopic);
+    if (!offsets)
+        co_return fail(ErrorCode::not_coordinator, "__consumer_offsets does not exist yet");
+    const PartitionKey key{
+        offsets->id,
+        coordinator::partition_of(group.id, static_cast<int32_t>(offsets->partitions.size()))};
+    if (const ShardIndex owner = router().owner_of(key); owner != runtime().shard()) {
+        auto work = [&group](GroupCoordinators& there) { return there.commit_mirrored(group); };
+        co_return co_await on(owner, work);
+    }
+    if (group.is_share) co_return co_await advance_share_group(share_state(), image, key, group);
+    protocol::OffsetCommitRequest request;
+    request.group_id = group.id;
+    std::vector<WallTime> adopted_at;
+    for (const MirroredOffset& one : group.offsets) {
+        if (request.topics.empty() || request.topics.back().topic_id != one.partition.topic_id) {
+            const metadata::TopicPtr topic = mirrored_topic(*image, one.partition);
+            if (!topic) continue;
+            request.topics.push_back({topic->name, topic->id, {}});
+            const metadata::MirrorEntry mirror(*image,
+                                               metadata::MirroredTopic(*image, topic->name).mirror);
+            adopted_at.emplace_back(
+                metadata::number_in(mirror.of(topic->id), metadata::mirror_key::kAdoptedAt)
+                    .value_or(0));
+        }
+        request.topics.back().partitions.push_back(
+            {one.partition.index.value(), one.offset.value(), -1, one.metadata});
+    }
+    auto decide = [request, adopted_at](coordinator::Groups& groups, coordinator::Ticket ticket,
+                                        coordinator::Turn step) {
+        groups.commit_mirrored(ticket, request, adopted_at, step);
+    };
+    CO_TRY(const ErrorCode code,
+           co_await ask<ErrorCode>(key, coordinator::Ticket{router().next_ticket()},
+                                   std::move(decide)));
+    if (code != ErrorCode::none && code != ErrorCode::non_empty_group)
+        co_return fail(code, std::string(name_of(code)));
+    co_return code == ErrorCode::non_empty_group;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/commands/commands.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "audit/queue.h"
+#include "base/printable.h"
+#include "base/uuid.h"
+#include "client/retry.h"
+#include "config/node_facts.h"
+#include "features/mirroring/commands/setup.h"
+#include "ottla/log.h"
+#include "ottla/workers.h"
+#include "web/forwarded_calls.h"
+
+namespace ottla::mirroring {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::string_view kPreviewNote =
+    "this was a preview: add --execute to make these topics writable";
+constexpr std::string_view kSwitchedNote =
+    "the topics are writable: restart their clients with this cluster's address";
+
+/// An operator who fences the source's producers with an ACL has fenced them here too.
+void note_copied_denials(const MetadataImage& image,
+                         const std::string& mirror,
+                         const Topics& topics,
+                         Report& report) {
+    const MirrorEntry entry(image, mirror);
+    for (const auto& [id, record] : image.acls) {
+        const security::Acl acl = controller::acl_of(*record);
+        const bool denies_writes =
+            acl.effect == security::Effect::deny && (acl.operation == security::Operation::write ||
+                                                     acl.operation == security::Operation::all);
+        const auto covers = [&acl](const metadata::TopicPtr& topic) {
+            return security::AclFilter{security::ResourceType::topic, topic->name,
+                                       security::PatternType::match}
+                .matches(acl);
+        };
+        if (denies_writes && entry.own_acl_id(id) == id && std::ranges::any_of(topics, covers))
+            report.note("this copied ACL denies writes here too: " + to_string(acl));
+    }
+}
+
+void note_losses(const MetadataImage& image,
+                 const std::vector<PartitionRow>& rows,
+                 Report& report) {
+    int64_t seconds = 0;
+    std::set<std::string_view> compacted;
+    for (const PartitionRow& row : rows) {
+        seconds = std::max(seconds, row.lag_seconds);
+        if (row.lag != 0 &&
+            text_in(image.config(metadata::ResourceType::topic, row.topic), "cleanup.policy")
+                .contains("compact"))
+            compacted.insert(row.topic);
+    }
+    report.note(
+        fmt::format("the lag is the last known one, up to {} s old. What has not arrived is given "
+                    "up, so a transaction can survive in part",
+                    seconds + 1));
+    if (!compacted.empty())
+        report.note(
+            fmt::format("{} compacted topic(s), such as {}, may not have caught up, and then lack "
+                        "keys whose newer values lie ahead",
+                        compacted.size(), *compacted.begin()));
+}
+
+/// The change of a partition's entry, if it needs one. Without `accepts_loss` a stopped one only tries again.
+std::optional<MirrorChange::Item> resumption(const ConfigValues& entry,
+                                             const PartitionStatus& status,
+                                             bool accepts_loss) {
+    MirrorChange::Item item{entry_name(status.key), {}, {key::kStopped}};
+    const bool is_stopped = entry.contains(key::kStopped);
+    if (!accepts_loss) {
+        if (!is_stopped) return std::nullopt;
+        // The source may have deleted the evidence since.
+        item.values[key::kUnconfirmed] = "";
+        return item;
+    }
+    if (is_stopped || !text_in(entry, key::kUnconfirmed).empty()) {
+        item.removed.emplace_back(key::kUnconfirmed);
+        item.values[key::kAcceptedEnd] =
+            std::to_string(std::max(status.high_watermark, status.epoch_start).value());
+        // The leader puts in the end that it finds.
+        item.values[key::kAcceptedSourceEnd] = "";
+    } else if (!entry.contains(key::kMissed)) {
+        return std::nullopt;
+    }
+    item.removed.emplace_back(key::kMissed);
+    return item;
+}
+
+/// Without the login.
+std::string summary_of(const client::MirrorCommand& command) {
+    std::string text = command.name;
+    if (!command.source.empty()) text += " --source " + command.source;
+    if (!command.login.empty()) text += " --source-config";
+    for (const auto& [name, value] : command.set) text += " --set " + name;
+    for (const std::string& name : command.unset) text += " --unset " + name;
+    if (command.adopts) text += " --adopt";
+    if (command.accepts_loss) text += " --accept-loss";
+    if (command.all_topics) text += " --all-topics";
+    for (const std::string& topic : command.topics) text += " " + topic;
+    return printable(text, audit::kMaxValueBytes / 2);
+}
+
+}  // namespace
+
+Commands::Commands(server::Frontend& frontend,
+                   Destination& destination,
+                   broker::SchemaRegistry& registry,
+                   const Syncers& syncers,
+                   Background& background)
+    : frontend_(frontend),
+      destination_(destination),
+      registry_(registry),
+      syncers_(syncers),
+      background_(background),
+      reads_(destination.services()),
+      promotions_(destination.services()) {}
+
+void Commands::abort_fenced() {
+    reads_.abort_fenced();
+    promotions_.abort_fenced();
+}
+
+Task<> Commands::close() {
+    co_await reads_.close();
+    co_await promotions_.close();
+}
+
+Task<Result<Buffer>> Commands::serve(broker::ConsoleCall call) {
+    constexpr size_t kMaxRunningReads = 8;
+    CO_TRY(const Command command, Command::decode(call.params.text()));
+    if (!command.is_read_only() && call.name == client::kDescribeMirrors)
+        co_return fail(ErrorCode::cluster_authorization_failed, "this needs Alter on the cluster");
+    // Each holds a row for every partition. Clients retry this code.
+    const size_t reads = command.is_read_only() ? 1 : 0;
+    if (running_reads_ + reads > kMaxRunningReads)
+        co_return fail(ErrorCode::not_coordinator, "too many mirror commands are running");
+    running_reads_ += reads;
+    Result<Buffer> result = co_await route(command, std::move(call));
+    running_reads_ -= reads;
+    co_return result;
+}
+
+Task<Result<Buffer>> Commands::route(const Command& command, broker::ConsoleCall call) {
+    Report report;
+    if (command.verb != "list" && command.verb != "create")
+        CO_TRY_STATUS(Definition::of(destination_.image(), command.name));
+    const BrokerId syncing = syncing_broker(destination_.image());
+    if (call.name != kCommandCall && syncing != destination_.services().node.id) {
+        call.name = kCommandCall;
+        if (command.verb == "promote") {
+            auto result = co_await web::forward_call(promotions_, syncing, call,
+                                                     destination_.now() + command.timeout + 10s);
+            if (!result && client::is_retriable(result.error().code))
+                co_return fail(
+                    ErrorCode::not_coordinator,
+                    "the outcome is unknown, so repeat the command: " + result.error().detail);
+            co_return result;
+        }
+        if (command.is_read_only() && !MirrorEntry::all_names(destination_.image()).empty()) {
+            auto result =
+                co_await web::forward_call(reads_, syncing, call, destination_.now() + 5s);
+            if (result) co_return result;
+            report.note("groups and problems are unknown: " + result.error().detail);
+        }
+    }
+    const Status done = co_await run(command, report);
+    // A promotion that waits is repeated twice a second.
+    const bool is_waiting = command.verb == "promote" && report.has_obstacle();
+    if (!command.is_read_only() && command.executes && !is_waiting) record(call, command, done);
+    CO_TRY_STATUS(done);
+    co_return Buffer::copy_of(std::string_view(report.finish()));
+}
+
+void Commands::record(const broker::ConsoleCall& call,
+                      const Command& command,
+                      const Status& result) const {
+    const std::string principal = "User:" + call.user;
+    const std::string summary = summary_of(command);
+    const std::string verb = printable(command.verb, 20);
+    const audit::ConsoleChange change{{principal, call.client_host},
+                                      verb,
+                                      summary,
+                                      result ? "" : name_of(result.error().code),
+                                      "mirror"};
+    if (frontend_.audit() != nullptr)
+        frontend_.audit()->record(change, destination_.runtime().wall_time());
+    if (result)
+        destination_.services().log.write(
+            LogLevel::info, fmt::format("mirror {} {}, requested by {} from {}", verb, summary,
+                                        in_quotes(principal), call.client_host));
+}
+
+Task<Status> Commands::run(const Command& command, Report& report) {
+    const std::string& verb = command.verb;
+    if (verb == "list") co_return co_await list(report);
+    if (verb == "create" || verb == "alter") {
+        const uint64_t high = destination_.runtime().random();
+        const uint64_t low = destination_.runtime().random();
+        CO_TRY(Definition wanted,
+               wanted_definition(destination_.image(), command, make_uuid(high, low)));
+        Setup setup(destination_, registry_, command, std::move(wanted), report);
+        co_return co_await setup.run(background_);
+    }
+    CO_TRY(const Definition mirror, Definition::of(destination_.image(), command.name));
+    if (verb == "describe") co_return co_await describe(mirror, report);
+    if (verb == "promote") co_return co_await promote(mirror, command, report);
+    if (verb == "failover") co_return co_await fail_over(mirror, command, report);
+    if (!command.executes)
+        co_return fail(ErrorCode::invalid_request, "this command has no preview");
+    if (verb == "pause" || verb == "resume")
+        co_return co_await pause_or_resume(mirror, command, report);
+    if (verb != "delete")
+        co_return fail(ErrorCode::invalid_request, "this broker does not know the command");
+    CO_TRY_STATUS(co_await destination_.change(mirror, Operation::remove, Items()));
+    (void)co_await destination_.survey(mirror.name);
+    report.add_deleted(mirror.name);
+    co_return Status();
+}
+
+const SyncState& Commands::sync_state(const std::string& mirror) const {
+    return syncers_.contains(mirror) ? syncers_.at(mirror)->state() : no_state_;
+}
+
+Task<std::vector<PartitionRow>> Commands::rows_of(std::string mirror, Topics topics) {
+    const Survey survey = co_await destination_.survey(mirror);
+    co_return co_await rows_of(std::move(mirror), std::move(topics), survey);
+}
+
+Task<std::vector<PartitionRow>> Commands::rows_of(std::string mirror,
+                                                  Topics topics,
+                                                  const Survey& survey) {
+    auto work = [&, image = destination_.services().metadata.image_pointer(),
+                 ends = sync_state(mirror).source_ends, now = destination_.now()] {
+        return partition_rows(*image, topics, survey, ends, now);
+    };
+    co_return co_await run_on_worker(destination_.runtime(), work);
+}
+
+Task<Status> Commands::list(Report& report) {
+    for (const std::string& name : MirrorEntry::all_names(destination_.image())) {
+        const auto rows = co_await rows_of(name, MirrorEntry(destination_.image(), name).topics());
+        if (const auto mirror = Definition::of(destination_.image(), name))
+            report.add_mirror(*mirror, rows, sync_state(name).problems.size());
+    }
+    co_return Status();
+}
+
+Task<Status> Commands::describe(const Definition& mirror, Report& report) {
+    const auto rows =
+        co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
+    auto write = [&] {
+        report.add_partitions(rows);
+        return true;
+    };
+    (void)co_await run_on_worker(destination_.runtime(), write);
+    report.add_mirror(mirror, rows, sync_state(mirror.name).problems.size());
+    report.add_settings(mirror);
+    report.add_sync_state(sync_state(mirror.name), destination_.now());
+    co_return Status();
+}
+
+Task<Status> Commands::pause_or_resume(const Definition& mirror,
+                                       const Command& command,
+                                       Report& report) {
+    const bool resumes = command.verb == "resume";
+    const Survey survey = co_await destination_.survey(mirror.name);
+    CO_TRY(const Topics topics, named_topics(destination_.image(), command));
+    const MirrorEntry entry(destination_.image(), mirror.name);
+    Items items;
+    for (const metadata::TopicPtr& topic : topics) {
+        if (!command.all_topics && !MirroredTopic(destination_.image(), topic->name).is_read_only())
+            co_return fail(
+                ErrorCode::policy_violation,
+                fmt::format("topic {} is promoted, so it is no longer copied", topic->name));
+        items.push_back({to_string(topic->id)});
+        for (const auto& [index, partition] : topic->partitions) {
+            const auto status = survey.find({topic->id, index});
+            if (!resumes || status == survey.end()) continue;
+            if (auto item =
+                    resumption(entry.of(topic->id, index), status->second, command.accepts_loss))
+                items.push_back(*std::move(item));
+        }
+    }
+    const bool retries = items.size() > topics.size();
+    const Operation operation = resumes ? Operation::resume : Operation::pause;
+    CO_TRY_STATUS(co_await destination_.change(mirror, operation, std::move(items)));
+    // So that a partition which stops again is shown as stopped.
+    if (retries) CO_TRY_STATUS(co_await background_.sleep_for(2s));
+    const auto rows = co_await rows_of(mirror.name, topics);
+    report.add_partitions(rows);
+    const auto stopped = std::ranges::count(rows, "stopped", &PartitionRow::state);
+    if (resumes && stopped > 0)
+        report.set_obstacle(
+            fmt::format("{} partition(s) are still stopped: fail over, or delete the local topic "
+                        "to copy it again{}",
+                        stopped, command.accepts_loss ? "" : ", or add --accept-loss"));
+    co_return Status();
+}
+
+Task<Status> Commands::promote(const Definition& mirror, const Command& command, Report& report) {
+    if (!syncers_.contains(mirror.name))
+        co_return fail(ErrorCode::not_coordinator, "another broker is taking over the mirror");
+    const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
+    const Status promoted = co_await syncer->promote(command);
+    if (!promoted && promoted.error().code != ErrorCode::would_block) co_return promoted;
+    CO_TRY(const Topics topics, named_topics(destination_.image(), command));
+    const auto rows = co_await rows_of(mirror.name, topics);
+    report.add_partitions(rows);
+    note_copied_denials(destination_.image(), mirror.name, topics, report);
+    report.add_sync_state(syncer->state(), destination_.now());
+    for (const auto& [id, group] : syncer->state().groups) {
+        if (group.state == "moved")
+            report.note(fmt::format(
+                "group {} has members or commits here, so not all its offsets are copied",
+                in_quotes(id)));
+    }
+    if (!promoted && command.executes)
+        report.set_obstacle("nothing was promoted: " + promoted.error().detail);
+    if (!promoted && !command.executes)
+        report.note("the promotion would wait: " + promoted.error().detail);
+    if (!report.has_obstacle())
+        report.note(std::string(command.executes ? kSwitchedNote : kPreviewNote));
+    co_return Status();
+}
+
+Task<Status> Commands::fail_over(const Definition& mirror, const Command& command, Report& report) {
+    const Survey before = co_await destination_.survey(mirror.name, 1s);
+    CO_TRY(const Topics topics, named_topics(destination_.image(), command));
+    std::vector<PartitionRow> rows = co_await rows_of(mirror.name, topics, before);
+    note_losses(destination_.image(), rows, report);
+    note_copied_denials(destination_.image(), mirror.name, topics, report);
+    if (command.executes) {
+        CO_TRY(const Survey after,
+               co_await switch_over(destination_, mirror, command, topics, before));
+        const std::vector<PartitionRow> now = co_await rows_of(mirror.name, topics, after);
+        for (size_t i = 0; i < rows.size(); ++i) {
+            rows[i].state = "promoted";
+            rows[i].reason = now[i].log_end < 0 ? "its leader here does not respond" : "";
+        }
+        if (const auto down = std::ranges::count(now, -1, &PartitionRow::log_end); down > 0)
+            report.set_obstacle(fmt::format(
+                "the topics are promoted, but the leaders of {} partition(s) do not respond",
+                down));
+        const Status skipped = co_await skip_schema_ids(destination_, mirror, registry_);
+        if (!skipped) report.note(skipped.error().detail);
+    }
+    report.add_partitions(rows);
+    if (!report.has_obstacle())
+        report.note(std::string(command.executes ? kSwitchedNote : kPreviewNote));
+    co_return Status();
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Commands: the verbs of `ottla mirror`, on the first shard. The caller has been authorized. Those
+// that need what the syncing broker knows are passed on to it. A failover needs neither that broker
+// nor the source.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "features/mirroring/commands/report.h"
+#include "server/frontend.h"
+
+namespace ottla::mirroring {
+
+/// By mirror. Empty unless this is the syncing broker.
+using Syncers = std::map<std::string, std::shared_ptr<Syncer>>;
+
+class Commands {
+public:
+    Commands(server::Frontend& frontend,
+             Destination& destination,
+             broker::SchemaRegistry& registry,
+             const Syncers& syncers,
+             Background& background);
+
+    Task<Result<Buffer>> serve(broker::ConsoleCall call);
+
+    void abort_fenced();
+    Task<> close();
+
+private:
+    using Command = client::MirrorCommand;
+
+    Task<Result<Buffer>> route(const Command& command, broker::ConsoleCall call);
+    Task<Status> run(const Command& command, Report& report);
+    Task<Status> list(Report& report);
+    Task<Status> describe(const Definition& mirror, Report& report);
+    Task<Status> pause_or_resume(const Definition& mirror, const Command& command, Report& report);
+    Task<Status> promote(const Definition& mirror, const Command& command, Report& report);
+    Task<Status> fail_over(const Definition& mirror, const Command& command, Report& report);
+
+    Task<std::vector<PartitionRow>> rows_of(std::string mirror, Topics topics);
+    Task<std::vector<PartitionRow>> rows_of(std::string mirror,
+                                            Topics topics,
+                                            const Survey& survey);
+    /// Empty unless this is the syncing broker. Valid until the next suspension.
+    [[nodiscard]] const SyncState& sync_state(const std::string& mirror) const;
+    void record(const broker::ConsoleCall& call,
+                const Command& command,
+                const Status& result) const;
+
+    server::Frontend& frontend_;
+    Destination& destination_;
+    broker::SchemaRegistry& registry_;
+    const Syncers& syncers_;
+    Background& background_;
+    const SyncState no_state_{};
+    /// Responses come in order, and a promotion may wait for the source.
+    broker::BrokerLinks reads_;
+    broker::BrokerLinks promotions_;
+    size_t running_reads_ = 0;
+};
+
+}  // namespace ottla::mirroring

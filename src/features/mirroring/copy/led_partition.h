@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// LedPartition: a mirrored partition that this shard leads. The Copier owns it, and lends it to one
+// Fetcher at a time.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "config/node_facts.h"
+#include "features/mirroring/copy/partition_copy.h"
+#include "features/mirroring/source_state.h"
+#include "shard/partition_table.h"
+#include "shard/services.h"
+
+namespace ottla::mirroring {
+
+class Fetcher;
+
+struct LedPartition {
+    /// Null once this broker no longer leads it in `epoch`. Valid until the next suspension.
+    [[nodiscard]] replication::Partition* find(const broker::Services& services) const {
+        replication::Partition* const found = services.partitions.find(key);
+        return found != nullptr && found->replicas().is_leading() &&
+                       found->leadership().epoch == epoch
+                   ? found
+                   : nullptr;
+    }
+
+    const PartitionKey key;
+    const TopicPartition name;
+    const LeaderEpoch epoch;
+    PartitionCopy copy;
+    /// Its entry as the metadata has it.
+    ConfigValues stored;
+    /// Its topic's id at the source when the copy began.
+    Uuid pinned_id;
+    bool is_paused = false;
+    /// The source has another topic of its name.
+    bool is_replaced = false;
+
+    Fetcher* fetcher = nullptr;
+    SourceLeader source{};
+    bool is_appending = false;
+    /// Why it is not being fetched.
+    std::string problem{};
+    Instant retry_at{};
+    bool needs_metadata = true;
+    bool needs_range = false;
+    /// A recent log end and its time. Fetching pauses while the followers are slow to reach it.
+    Offset awaited_end{0};
+    Instant awaited_since{};
+};
+using LedPartitionPtr = std::shared_ptr<LedPartition>;
+
+LocalLog local_log(replication::Partition& partition);
+
+inline Decoder decoder_of(const broker::Services& services) {
+    return {services.codecs, services.node.memory.decompressed_bytes};
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Definition: a mirror's settings, parsed and checked, with the way to its source. The metadata has
+// them as text (metadata/mirrors.h).
+// pure
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "coordinator/topic_pattern.h"
+#include "metadata/mirrors.h"
+
+namespace ottla::mirroring {
+
+namespace key = metadata::mirror_key;
+using metadata::ConfigValues;
+using metadata::MetadataImage;
+using metadata::MirroredTopic;
+using metadata::MirrorEntry;
+using metadata::MirrorState;
+using metadata::number_in;
+using metadata::text_in;
+
+struct MirrorSetting {
+    const char* name;
+    std::string_view default_value;
+};
+inline constexpr std::array<MirrorSetting, 10> kMirrorSettings{{{"topics.include", ".*"},
+                                                                {"topics.exclude", "__.*"},
+                                                                {"groups.include", ".*"},
+                                                                {"groups.exclude", ""},
+                                                                {"topic.properties.exclude", ""},
+                                                                {"acls.enable", "false"},
+                                                                {"follow.log.start", "true"},
+                                                                {"sync.interval.ms", "5000"},
+                                                                {"max.bytes.per.second", ""},
+                                                                {key::kRegistryUrl, ""}}};
+
+/// Null for an unknown name.
+const MirrorSetting* find_mirror_setting(std::string_view name);
+
+struct NameFilter {
+    [[nodiscard]] bool matches(std::string_view name) const {
+        return include && include->matches(name) && !(exclude && exclude->matches(name));
+    }
+
+    std::optional<coordinator::TopicPattern> include;
+    std::optional<coordinator::TopicPattern> exclude;
+};
+
+struct Definition {
+    /// invalid_config names the setting.
+    static Result<Definition> parse(std::string name, ConfigValues values, std::string login);
+    /// resource_not_found if there is no such mirror.
+    static Result<Definition> of(const MetadataImage& image, const std::string& name);
+
+    /// A key's value, or the default of that setting.
+    [[nodiscard]] std::string text(std::string_view setting) const;
+    /// Whether connections that were made for `other` serve this one too.
+    [[nodiscard]] bool connects_like(const Definition& other) const;
+    /// The login as it is stored, in pieces that fit a metadata record.
+    [[nodiscard]] ConfigValues login_values() const;
+
+    std::string name;
+    ConfigValues values;
+    /// For client::MirrorLogin. Empty in a cluster that was restored from a backup.
+    std::string login;
+    NameFilter topics{};
+    NameFilter groups{};
+    bool follows_log_start = true;
+    Duration sync_interval{};
+    /// 0: unlimited.
+    int64_t max_bytes_per_second = 0;
+};
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/destination.h"
+
+#include <fmt/format.h>
+
+#include "base/time_slice.h"
+#include "base/uuid.h"
+#include "config/internal_topic_names.h"
+#include "config/node_facts.h"
+#include "coordinator/java_string.h"
+#include "shard/controller_client.h"
+#include "shard/topic_creator.h"
+#include "web/forwarded_calls.h"
+
+namespace ottla::mirroring {
+
+BrokerId syncing_broker(const MetadataImage& image) {
+    for (const auto& [id, broker] : image.brokers) {
+        if (!broker->fenced && !broker->in_controlled_shutdown) return id;
+    }
+    return kNoBroker;
+}
+
+std::string entry_name(const PartitionKey& key) {
+    return fmt::format("{}/{}", to_string(key.topic_id), key.index.value());
+}
+
+Task<Result<std::map<std::string, Error>>> Destination::change(const Definition& mirror,
+                                                               Operation operation,
+                                                               Items items) {
+    const MirrorChange wanted{mirror.name, mirror.text(key::kId), operation, std::move(items)};
+    CO_TRY(const auto response, co_await services_.controller.send(wanted.to_request()));
+    if (response.responses.size() != wanted.items.size() + 1)
+        co_return fail(ErrorCode::malformed,
+                       "the controller's response does not match the request");
+    std::map<std::string, Error> errors;
+    for (const auto& one : response.responses) {
+        if (one.error_code == 0) continue;
+        Error error{ErrorCode{one.error_code}, one.error_message.value_or("")};
+        if (&one == response.responses.data()) co_return std::unexpected(std::move(error));
+        errors.emplace(one.resource_name, std::move(error));
+    }
+    co_return errors;
+}
+
+Task<Result<Buffer>> Destination::call(broker::BrokerLinks& links,
+                                       BrokerId broker,
+                                       std::string_view name,
+                                       Buffer params,
+                                       Duration timeout) {
+    broker::ConsoleCall request;
+    request.name = name;
+    request.params = std::move(params);
+    if (broker != services_.node.id)
+        co_return co_await web::forward_call(links, broker, std::move(request), now() + timeout);
+    const broker::ConsoleResult result = co_await self_.serve_forwarded(std::move(request));
+    if (result.code != 0) co_return fail(ErrorCode{result.code}, std::string(result.body.text()));
+    co_return result.body;
+}
+
+Task<Survey> Destination::survey(std::string mirror, Duration timeout) {
+    const Instant began = now();
+    const Buffer request = encode_message(SurveyRequest{std::move(mirror), image().end}, began);
+    std::vector<Task<Result<Buffer>>> calls;
+    for (const metadata::Broker* const broker : image().live_brokers())
+        calls.push_back(call(surveys_, broker->id, kSurveyCall, request, timeout));
+    const auto responses = co_await when_all(runtime(), std::move(calls));
+    Survey survey;
+    TimeSlice slice(runtime());
+    for (const Result<Buffer>& response : responses) {
+        auto statuses =
+            decode_message<std::vector<PartitionStatus>>(response.value_or(Buffer()), began);
+        if (!statuses) continue;
+        for (PartitionStatus& status : *statuses) {
+            PartitionStatus& known = survey[status.key];
+            if (known.epoch <= status.epoch) known = std::move(status);
+            if (slice.is_over()) co_await slice.yield();
+        }
+    }
+    co_return survey;
+}
+
+Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordinator,
+                                                                 CommitRequest request) {
+    if (syncing_broker(image()) != services_.node.id)
+        co_return fail(ErrorCode::not_coordinator, "another broker has taken over the mirror");
+    if (coordinator == kNoBroker)
+        co_return fail(ErrorCode::coordinator_not_available,
+                       "its coordinator here is not available");
+    request.metadata_end = image().end;
+    request.sequence = ++sequence_;
+    const size_t count = request.groups.size();
+    CO_TRY(const Buffer response,
+           co_await call(commits_, coordinator, kCommitCall,
+                         encode_message(std::move(request), now()), std::chrono::seconds(15)));
+    CO_TRY(auto results, decode_message<std::vector<CommitResult>>(response, now()));
+    if (results.size() != count)
+        co_return fail(ErrorCode::malformed,
+                       "the coordinator's response does not match the request");
+    co_return results;
+}
+
+Task<std::map<std::string, CommitResult>> Destination::commit(
+    std::string mirror, std::vector<broker::MirroredGroup> groups) {
+    constexpr size_t kGroupsPerRequest = 200;
+    const std::vector<std::string> needed{std::string(broker::kGroupTopic)};
+    if (!groups.empty() && !image().topic(needed.front())) {
+        services_.topic_creator.create(needed.front(), "for the offsets of mirror " + mirror);
+        (void)co_await services_.topic_creator.wait_for(needed);
+    }
+    const metadata::TopicPtr topic = image().topic(needed.front());
+    std::map<BrokerId, std::vector<CommitRequest>> requests;
+    for (broker::MirroredGroup& group : groups) {
+        const metadata::Partition* const partition =
+            topic ? topic->partition(coordinator::partition_of(
+                        group.id, static_cast<int32_t>(topic->partitions.size())))
+                  : nullptr;
+        auto& own = requests[partition != nullptr ? partition->leader : kNoBroker];
+        if (own.empty() || own.back().groups.size() == kGroupsPerRequest) own.push_back({mirror});
+        own.back().groups.push_back(std::move(group));
+    }
+    std::map<std::string, CommitResult> results;
+    for (const auto& [coordinator, own] : requests) {
+        Result<std::vector<CommitResult>> sent = std::vector<CommitResult>();
+        for (const CommitRequest& request : own) {
+            if (sent) sent = co_await send_commit(coordinator, request);
+            for (size_t i = 0; i < request.groups.size(); ++i)
+                results[request.groups[i].id] =
+                    sent ? (*sent)[i]
+                         : CommitResult{false, "failed to commit: " + sent.error().detail};
+        }
+    }
+    co_return results;
+}
+
+void Destination::abort_fenced() {
+    surveys_.abort_fenced();
+    commits_.abort_fenced();
+}
+
+Task<> Destination::close() {
+    co_await surveys_.close();
+    co_await commits_.close();
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// The feature that copies another cluster into this one, with equal offsets (docs/adr/0210).
+//
+//   copy/      on every shard: the records of the partitions that it leads
+//   sync/      on one broker: topics, settings, group offsets, ACLs and schemas; promotions
+//   commands/  the verbs of `ottla mirror`
+//
+// Without a mirror it runs nothing, and costs one lookup for each metadata image.
+#pragma once
+
+#include <memory>
+
+#include "contracts/mirrored_offsets.h"
+#include "contracts/schema_registry.h"
+#include "server/frontend.h"
+#include "shard/feature.h"
+#include "web/forwarded_calls.h"
+
+namespace ottla::mirroring {
+
+std::unique_ptr<broker::Feature> make_mirroring(server::Frontend& frontend,
+                                                broker::MirroredOffsets& offsets,
+                                                broker::SchemaRegistry& registry,
+                                                web::ForwardedCalls& forwarded);
+
+}  // namespace ottla::mirroring

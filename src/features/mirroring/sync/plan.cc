@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/sync/plan.h"
+
+#include <algorithm>
+
+#include "base/coordinator_topics.h"
+#include "base/settings/access.h"
+#include "base/uuid.h"
+#include "controller/access_rules.h"
+#include "controller/tiering_rules.h"
+#include "metadata/extensions.h"
+
+namespace ottla::mirroring {
+namespace {
+
+/// Of DescribeConfigs.
+constexpr int8_t kSetOnTopic = 1;
+
+/// They are copied also where the source's brokers supply them, because the defaults here may keep less.
+constexpr std::string_view kEffectiveSettings[] = {
+    "cleanup.policy",         "delete.retention.ms",   "max.compaction.lag.ms", "max.message.bytes",
+    "message.timestamp.type", "min.compaction.lag.ms", "retention.bytes",       "retention.ms"};
+constexpr std::string_view kTieringSettings[] = {"remote.storage.enable", "local.retention.bytes",
+                                                 "local.retention.ms"};
+
+bool is_effective_setting(std::string_view name) {
+    return std::ranges::count(kEffectiveSettings, name) > 0;
+}
+
+bool is_copied_acl(const security::Acl& acl) {
+    using enum security::ResourceType;
+    return acl.resource == topic || acl.resource == group || acl.resource == transactional_id;
+}
+
+}  // namespace
+
+bool is_selected(const Definition& mirror,
+                 const Settings& local,
+                 const std::string& name,
+                 const SourceTopic& topic) {
+    const bool is_internal = topic.is_internal || find_system_topic(name) != nullptr ||
+                             name == "__cluster_metadata" ||
+                             name == local.text(setting::kOttlaAuditTopic);
+    const bool is_imported =
+        name == metadata::kSchemasTopic && !mirror.text(key::kRegistryUrl).empty();
+    return !is_internal && !is_imported && !topic.partitions.empty() && mirror.topics.matches(name);
+}
+
+TopicSettings plan_settings(const Definition& mirror,
+                            const Settings& local,
+                            const SourceConfig& source) {
+    TopicSettings plan;
+    ConfigValues tiering;
+    for (const auto& entry : source) {
+        if (!entry.value) continue;
+        if (std::ranges::count(kTieringSettings, entry.name) > 0 &&
+            check_topic_setting(entry.name, *entry.value))
+            tiering[entry.name] = *entry.value;
+        if (entry.name == "ottla.deletion.protection" && entry.value == "true")
+            plan.initial[entry.name] = "true";
+        const bool is_own = entry.config_source == kSetOnTopic;
+        if ((!is_own && !is_effective_setting(entry.name)) ||
+            !metadata::is_copied_setting(mirror.values, entry.name))
+            continue;
+        if (check_topic_setting(entry.name, *entry.value)) {
+            plan.copied[entry.name] = *entry.value;
+        } else {
+            plan.skipped.insert(entry.name);
+        }
+    }
+    // A retention that the source does not reveal is not replaced by a guess.
+    for (const char* const name : {"retention.bytes", "retention.ms"}) {
+        if (!plan.copied.contains(name) && metadata::is_copied_setting(mirror.values, name))
+            plan.initial[name] = "-1";
+    }
+    ConfigValues all = plan.copied;
+    all.insert(tiering.begin(), tiering.end());
+    if (text_in(tiering, "remote.storage.enable") == "true" &&
+        controller::check_tiering_settings(local, {}, {}, all))
+        plan.initial.merge(tiering);
+    return plan;
+}
+
+MirrorChange::Item settings_change(const Definition& mirror,
+                                   const ConfigValues& current,
+                                   const ConfigValues& copied) {
+    MirrorChange::Item change;
+    std::ranges::set_difference(copied, current, std::inserter(change.values, change.values.end()));
+    for (const auto& [name, value] : current) {
+        if (!copied.contains(name) && !is_effective_setting(name) &&
+            metadata::is_copied_setting(mirror.values, name))
+            change.removed.push_back(name);
+    }
+    return change;
+}
+
+bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since) {
+    const auto status = survey.find(key);
+    return status != survey.end() && !status->second.is_stopped &&
+           status->second.confirmed_at >= since;
+}
+
+std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
+                                                 const std::string& mirror,
+                                                 const SourceGroups& source) {
+    std::vector<broker::MirroredGroup> groups;
+    for (const auto& [id, group] : source.groups) {
+        broker::MirroredGroup local{id, group.is_share};
+        const std::string* name = nullptr;
+        metadata::TopicPtr topic;
+        for (const SourceGroup::Committed& one : group.offsets) {
+            if (name == nullptr || *name != one.partition.topic) {
+                name = &one.partition.topic;
+                const MirroredTopic mirrored(image, *name);
+                topic = mirrored.mirror == mirror && mirrored.is_read_only() ? image.topic(*name)
+                                                                             : nullptr;
+            }
+            if (topic)
+                local.offsets.push_back(
+                    {{topic->id, one.partition.partition}, one.offset, one.metadata});
+        }
+        if (!local.offsets.empty()) groups.push_back(std::move(local));
+    }
+    return groups;
+}
+
+Progress progress_of(const MetadataImage& image,
+                     const OffsetReading& reading,
+                     const Survey& survey) {
+    Progress progress = reading.lacks_topics ? Progress::blocked : Progress::reached;
+    for (const auto& [key, end] : reading.ends) {
+        const auto status = survey.find(key);
+        const bool has_all =
+            status != survey.end() && end != kNoOffset && status->second.reached >= end;
+        if (has_all && is_confirmed(survey, key, reading.at)) continue;
+        const metadata::TopicPtr topic = image.topic(key.topic_id);
+        const MirrorState state =
+            topic ? MirroredTopic(image, topic->name).state : MirrorState::none;
+        if (state == MirrorState::promoted || (state == MirrorState::paused && has_all)) continue;
+        if (state == MirrorState::mirroring &&
+            (status == survey.end() || !status->second.is_stopped))
+            return Progress::behind;
+        progress = Progress::blocked;
+    }
+    return progress;
+}
+
+std::vector<broker::MirroredGroup> plan_offsets(OffsetReading reading, const Survey& survey) {
+    for (broker::MirroredGroup& group : reading.groups) {
+        std::erase_if(group.offsets, [&](const auto& one) {
+            return !reading.ends.contains(one.partition) ||
+                   !is_confirmed(survey, one.partition, reading.at);
+        });
+        for (broker::MirroredOffset& one : group.offsets)
+            one.offset = std::min(one.offset, survey.at(one.partition).high_watermark);
+    }
+    std::erase_if(reading.groups, [](const auto& group) { return group.offsets.empty(); });
+    return std::move(reading.groups);
+}
+
+std::vector<AclStep> plan_acls(const MetadataImage& image,
+                               const std::string& mirror,
+                               const std::vector<security::Acl>& source,
+                               bool may_remove) {
+    constexpr size_t kMaxItems = 1000;
+    using enum MirrorChange::Operation;
+    using enum security::Effect;
+    const MirrorEntry entry(image, mirror);
+    std::set<security::Acl> missing;
+    std::ranges::copy_if(source, std::inserter(missing, missing.end()), is_copied_acl);
+    std::map<std::pair<MirrorChange::Operation, security::Effect>, std::vector<MirrorChange::Item>>
+        changes;
+    for (const auto& [id, record] : image.acls) {
+        const security::Acl acl = controller::acl_of(*record);
+        if (missing.erase(acl) == 0 && may_remove && entry.own_acl_id(id) == id)
+            changes[{remove_acls, acl.effect}].push_back({to_string(id)});
+    }
+    for (const security::Acl& acl : missing) {
+        auto& items = changes[{add_acls, acl.effect}];
+        items.push_back(MirrorChange::acl_item(items.size(), acl));
+    }
+    std::vector<AclStep> steps;
+    for (const auto& kind : {std::pair(add_acls, deny), std::pair(remove_acls, allow),
+                             std::pair(add_acls, allow), std::pair(remove_acls, deny)}) {
+        for (size_t i = 0; i < changes[kind].size(); ++i) {
+            if (i % kMaxItems == 0) steps.push_back({kind.first, {}});
+            steps.back().items.push_back(std::move(changes[kind][i]));
+        }
+    }
+    return steps;
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// The decisions of a mirror's periodic work: which topics, settings, offsets and ACLs to copy.
+//
+// Invariants: an offset is copied only after the source's log was seen to continue the local one, and
+// never beyond the local high watermark. Only the mirror's own ACLs are removed.
+// pure
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controller/mirrors.h"
+#include "features/mirroring/definition.h"
+#include "features/mirroring/messages.h"
+#include "features/mirroring/source_state.h"
+#include "ottla/settings.h"
+
+namespace ottla::mirroring {
+
+using controller::MirrorChange;
+
+/// Whether the mirror's settings select a topic of the source. `local`: this broker's settings.
+bool is_selected(const Definition& mirror,
+                 const Settings& local,
+                 const std::string& name,
+                 const SourceTopic& topic);
+
+struct TopicSettings {
+    /// Those that keep following the source.
+    ConfigValues copied;
+    /// Local ones that a new topic starts with.
+    ConfigValues initial;
+    /// The names of those that this cluster does not know, or not with that value.
+    std::set<std::string> skipped;
+};
+TopicSettings plan_settings(const Definition& mirror,
+                            const Settings& local,
+                            const SourceConfig& source);
+
+/// What makes a topic with `current` settings have the `copied` ones.
+controller::MirrorChange::Item settings_change(const Definition& mirror,
+                                               const ConfigValues& current,
+                                               const ConfigValues& copied);
+
+/// Whether the source's log was seen to continue the local one after that time.
+bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since);
+
+struct OffsetReading {
+    /// After the offsets were read, and before the ends.
+    Instant at;
+    std::vector<broker::MirroredGroup> groups;
+    /// The source's high watermarks of all its partitions that are copied; kNoOffset if unknown.
+    Offsets ends;
+    /// A topic of the source could not be created here.
+    bool lacks_topics = false;
+};
+
+/// Those of the mirror's topics that are not promoted, by local topic id.
+std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
+                                                 const std::string& mirror,
+                                                 const SourceGroups& source);
+
+enum class Progress : uint8_t {
+    reached,
+    /// Only paused or stopped partitions lack records, so waiting would not help.
+    blocked,
+    behind,
+};
+/// A pipeline's offsets are safe once all its output up to then is here, which may be in any partition.
+Progress progress_of(const MetadataImage& image,
+                     const OffsetReading& reading,
+                     const Survey& survey);
+
+/// Without the offsets that cannot be copied now, and without groups that have no others.
+std::vector<broker::MirroredGroup> plan_offsets(OffsetReading reading, const Survey& survey);
+
+struct AclStep {
+    controller::MirrorChange::Operation operation;
+    std::vector<controller::MirrorChange::Item> items;
+};
+/// In an order in which no step allows more than the ACLs before or after all steps do.
+std::vector<AclStep> plan_acls(const MetadataImage& image,
+                               const std::string& mirror,
+                               const std::vector<security::Acl>& source,
+                               bool may_remove);
+
+}  // namespace ottla::mirroring

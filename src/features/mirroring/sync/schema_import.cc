@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/sync/schema_import.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/base64.h"
+#include "base/crc32c.h"
+#include "base/external_auth.h"
+#include "base/json_writer.h"
+#include "base/numbers.h"
+#include "base/printable.h"
+#include "base/tls_profile.h"
+#include "client/schema_client.h"
+#include "config/node_facts.h"
+#include "ottla/workers.h"
+
+namespace ottla::mirroring {
+namespace {
+
+using namespace std::chrono_literals;
+
+void write_value(JsonWriter& out, const Json& value) {
+    const bool is_object = value.kind() == Json::Kind::object;
+    switch (value.kind()) {
+        case Json::Kind::null: out.null(); return;
+        case Json::Kind::boolean: out.flag(value.is_true()); return;
+        case Json::Kind::number: out.number(value.as_integer().value_or(0)); return;
+        case Json::Kind::text: out.text(value.value()); return;
+        default: out.open(is_object ? '{' : '[');
+    }
+    for (size_t i = 0; i < value.items().size(); ++i)
+        write_value(is_object ? out.key(value.keys()[i]) : out, value.items()[i]);
+    out.close(is_object ? '}' : ']');
+}
+
+std::string registration_of(const Json& entry) {
+    JsonWriter out;
+    out.open('{');
+    for (const char* const name :
+         {"id", "version", "schemaType", "schema", "references", "metadata"}) {
+        const Json* const value = entry.find(name);
+        if (value != nullptr && value->kind() != Json::Kind::null)
+            write_value(out.key(name), *value);
+    }
+    return out.close('}').take();
+}
+
+bool has_status(const Error& error, int status) {
+    return error.detail.contains(fmt::format("HTTP status {}", status));
+}
+
+}  // namespace
+
+SchemaImport::SchemaImport(const broker::Services& services,
+                           broker::SchemaRegistry& registry,
+                           std::string url,
+                           const client::MirrorLogin& login)
+    : services_(services),
+      registry_(registry),
+      url_(std::move(url)),
+      login_(login),
+      lock_(services.ports.runtime, 1),
+      stopped_(services.ports.runtime) {
+    while (url_.ends_with('/')) url_.pop_back();
+}
+
+void SchemaImport::stop() {
+    is_stopped_ = true;
+    stopped_.notify_all();
+}
+
+Task<Result<std::string>> SchemaImport::get(std::string target) {
+    constexpr int kMaxThrottles = 5;
+    Runtime& runtime = services_.ports.runtime;
+    WebRequest request{.url = url_ + target};
+    if (!login_.registry_user.empty())
+        request.form = {"Basic " + to_base64(login_.registry_user), {}};
+    if (const TlsProfilePtr& tls = login_.connection.tls) {
+        request.trusted = tls->trusted;
+        request.client_certificates = tls->certificates;
+        request.client_key = tls->key;
+    }
+    for (int throttles = 0; !is_stopped_ && services_.node.external_auth != nullptr; ++throttles) {
+        Result<std::string> body = co_await services_.node.external_auth->fetch(
+            runtime.shard(), request, runtime.now() + 20s, &stopped_);
+        if (body) co_return body;
+        const std::string& why = body.error().detail;
+        const size_t header = why.find(kRetryAfter);
+        if ((header == std::string::npos && !has_status(body.error(), 429)) ||
+            throttles == kMaxThrottles || is_stopped_)
+            co_return fail(ErrorCode::network_exception, fmt::format("{}: {}", url_, why));
+        const auto seconds = header == std::string::npos
+                                 ? std::nullopt
+                                 : whole_number<uint16_t>(why.substr(header + kRetryAfter.size()));
+        auto stopped = stopped_.wait();
+        (void)co_await with_deadline(runtime, stopped,
+                                     runtime.now() + seconds.value_or(1 << throttles) * 1s);
+    }
+    co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
+}
+
+Task<Result<std::string>> SchemaImport::call_local(std::string method,
+                                                   std::string target,
+                                                   std::string body) {
+    if (is_stopped_) co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
+    broker::RegistryCall call{std::move(method), std::move(target), std::move(body)};
+    broker::RegistryResponse response = co_await registry_.call_as_mirror(std::move(call));
+    if (response.status == 200) co_return std::move(response.body);
+    const Json error = Json::parse(response.body).value_or(Json());
+    constexpr int64_t kInvalidSchema = 42201;
+    constexpr int64_t kReferenced = 42206;
+    // Both can pass once other versions are done.
+    const bool is_early =
+        error.integer("error_code") == kInvalidSchema || error.integer("error_code") == kReferenced;
+    co_return fail(is_early ? ErrorCode::would_block : ErrorCode::invalid_request,
+                   printable(error.text("message").value_or(""), 300));
+}
+
+Task<Status> SchemaImport::check() {
+    if (!registry_.is_enabled())
+        co_return fail(ErrorCode::invalid_config,
+                       "no broker of this cluster has schema.registry.listener");
+    CO_TRY(const std::string body, co_await get("/schemas?limit=1"));
+    if (Json::parse(body).value_or(Json()).kind() == Json::Kind::list) co_return Status();
+    co_return fail(ErrorCode::invalid_config, url_ + " is not a schema registry");
+}
+
+Status SchemaImport::take(const Json& entry, Side side, bool with_deleted, Versions& into) {
+    const auto subject = entry.text("subject");
+    const auto text = entry.text("schema");
+    if (!subject || !text || entry.integer("version") < 1 || entry.integer("id") < 0)
+        return fail(ErrorCode::malformed, "the list of schemas is malformed");
+    const std::pair name(*subject, *entry.integer("version"));
+    Version version{*entry.integer("id"), crc32c(0, as_bytes(*text)), !with_deleted};
+    const auto known = known_.find(name);
+    const bool is_known = known != known_.end() && known->second.id == version.id &&
+                          known->second.checksum == version.checksum &&
+                          (known->second.is_live || !version.is_live);
+    if (side == Side::source && !is_known) version.body = registration_of(entry);
+    listed_bytes_ += sizeof(Versions::value_type) + subject->size() + version.body.size();
+    if (listed_bytes_ > services_.node.memory.schema_bytes)
+        return fail(ErrorCode::message_too_large,
+                    "the schemas need more memory than this cluster's registry has");
+    into[name] = std::move(version);
+    return {};
+}
+
+Task<Status> SchemaImport::list(Side side, bool with_deleted, Versions& into) {
+    listed_bytes_ = 0;
+    for (size_t offset = 0;;) {
+        const std::string target =
+            fmt::format("/schemas?deleted={}&offset={}&limit={}", with_deleted, offset, page_size_);
+        Task<Result<std::string>> reading =
+            side == Side::source ? get(target) : call_local("GET", target);
+        const Result<std::string> body = co_await std::move(reading);
+        if (!body && page_size_ > 1 && body.error().detail.contains(" large")) {
+            page_size_ /= 2;
+            continue;
+        }
+        CO_TRY_STATUS(body);
+        auto parse = [&body] { return Json::parse(*body); };
+        CO_TRY(const Json page, co_await run_on_worker(services_.ports.runtime, parse));
+        for (const Json& entry : page.items()) CO_TRY_STATUS(take(entry, side, with_deleted, into));
+        // A registry without paging sends everything at once.
+        if (page.items().size() != page_size_) co_return Status();
+        offset += page_size_;
+    }
+}
+
+/// References usually have lower ids. The others succeed in a later pass.
+Task<Status> SchemaImport::add_missing(const Versions& source) {
+    std::vector<const Versions::value_type*> missing;
+    for (const auto& one : source) {
+        if (!one.second.body.empty()) missing.push_back(&one);
+    }
+    std::ranges::sort(missing, {},
+                      [](const auto* one) { return std::tie(one->second.id, one->first); });
+    while (!missing.empty()) {
+        const auto pass = std::exchange(missing, {});
+        for (const auto* const one : pass) {
+            const auto& [name, version] = *one;
+            const auto added = co_await call_local(
+                "POST", client::subject_path(name.first) + "/versions", version.body);
+            if (added) {
+                known_[name] = {version.id, version.checksum, true};
+                continue;
+            }
+            missing.push_back(one);
+            if (added.error().code != ErrorCode::would_block || missing.size() == pass.size())
+                co_return fail(
+                    ErrorCode::invalid_request,
+                    fmt::format("version {} of subject {}, with id {}: {}", name.second,
+                                in_quotes(name.first), version.id, added.error().detail));
+        }
+    }
+    co_return Status();
+}
+
+Task<Status> SchemaImport::delete_softly(const Versions& source) {
+    for (const auto& [name, version] : source) {
+        if (version.is_live || !known_[name].is_live) continue;
+        // Pages shift when versions are deleted, so a listing can miss a live one.
+        const std::string path =
+            fmt::format("{}/versions/{}", client::subject_path(name.first), name.second);
+        const Result<std::string> theirs = co_await get(path);
+        if (theirs) continue;
+        if (!has_status(theirs.error(), 404)) co_return std::unexpected(theirs.error());
+        const auto deleted = co_await call_local("DELETE", path);
+        if (!deleted && deleted.error().code != ErrorCode::would_block)
+            co_return std::unexpected(deleted.error());
+        known_[name].is_live = !deleted;
+    }
+    co_return Status();
+}
+
+Task<Status> SchemaImport::import_all() {
+    if (known_.empty()) {
+        CO_TRY_STATUS(co_await check());
+        for (const bool with_deleted : {true, false})
+            CO_TRY_STATUS(co_await list(Side::local, with_deleted, known_));
+    }
+    Versions source;
+    for (const bool with_deleted : {true, false})
+        CO_TRY_STATUS(co_await list(Side::source, with_deleted, source));
+    CO_TRY_STATUS(co_await add_missing(source));
+    co_return co_await delete_softly(source);
+}
+
+Task<Status> SchemaImport::run() {
+    CO_TRY_STATUS(co_await lock_.take(1));
+    Status imported = co_await import_all();
+    if (!imported) known_.clear();
+    lock_.give_back(1);
+    co_return imported;
+}
+
+}  // namespace ottla::mirroring

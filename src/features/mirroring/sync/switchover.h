@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// The transition that makes mirrored topics writable, which `promote` and `failover` share. They
+// differ in what they wait for before it.
+#pragma once
+
+#include <vector>
+
+#include "client/mirrors.h"
+#include "contracts/schema_registry.h"
+#include "features/mirroring/destination.h"
+
+namespace ottla::mirroring {
+
+using Topics = std::vector<metadata::TopicPtr>;
+
+/// The topics that a command names, also the promoted ones. An error if one is not the mirror's.
+Result<Topics> named_topics(const MetadataImage& image, const client::MirrorCommand& command);
+
+/// `before` has the ends to remember. It returns when the leaders that respond take records, with their new status.
+Task<Result<Survey>> switch_over(Destination& destination,
+                                 const Definition& mirror,
+                                 const client::MirrorCommand& command,
+                                 const Topics& topics,
+                                 const Survey& before);
+
+/// Makes the registry writable after a failover, if that is still to do.
+Task<Status> skip_schema_ids(Destination& destination,
+                             const Definition& mirror,
+                             broker::SchemaRegistry& registry);
+
+}  // namespace ottla::mirroring

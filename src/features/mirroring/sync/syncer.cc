@@ -1,0 +1,468 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/sync/syncer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "base/time_slice.h"
+#include "client/offsets.h"
+#include "config/node_facts.h"
+#include "metadata/extensions.h"
+#include "ottla/log.h"
+#include "ottla/workers.h"
+#include "security/crypto.h"
+
+namespace ottla::mirroring {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kSettleInterval = 500ms;
+constexpr Duration kMaxOffsetDelay = 60s;
+constexpr Duration kStandstill = 5s;
+constexpr const char* kTheSource = "the source";
+
+std::unexpected<Error> obstacle(std::string why) {
+    return fail(ErrorCode::would_block, std::move(why));
+}
+
+Status about(std::string_view subject, const Status& status) {
+    return status ? status : obstacle(fmt::format("{}: {}", subject, status.error().detail));
+}
+
+void keep_only(const Topics& topics, OffsetReading& reading) {
+    std::set<Uuid> ids;
+    for (const metadata::TopicPtr& topic : topics) ids.insert(topic->id);
+    std::erase_if(reading.ends,
+                  [&ids](const auto& one) { return !ids.contains(one.first.topic_id); });
+    for (broker::MirroredGroup& group : reading.groups) {
+        std::erase_if(group.offsets,
+                      [&ids](const auto& one) { return !ids.contains(one.partition.topic_id); });
+        std::ranges::sort(group.offsets, {}, &broker::MirroredOffset::partition);
+    }
+}
+
+std::string fingerprint_of(const OffsetReading& reading) {
+    std::string text;
+    for (const auto& [key, end] : reading.ends) text += fmt::format("{} ", end.value());
+    for (const broker::MirroredGroup& group : reading.groups) {
+        for (const broker::MirroredOffset& one : group.offsets)
+            text += fmt::format("{},", one.offset.value());
+    }
+    return security::digest(security::Hash::sha256, text);
+}
+
+Status check_stable(const SourceGroups& source, const Topics& topics) {
+    TRY_STATUS(about("group offsets", source.status));
+    for (const auto& [id, group] : source.groups) {
+        for (const std::string& name : group.unstable_topics) {
+            if (std::ranges::any_of(topics,
+                                    [&name](const auto& topic) { return topic->name == name; }))
+                return obstacle(
+                    fmt::format("group {} has an open transaction at the source", in_quotes(id)));
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+struct Syncer::Promotion {
+    Promotion(client::MirrorCommand given, Instant until, Runtime& runtime)
+        : command(std::move(given)), deadline(until), done(runtime) {}
+
+    client::MirrorCommand command;
+    Instant deadline;
+    Event done;
+    bool is_committing = false;
+    std::optional<Status> result{};
+};
+
+Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegistry& registry)
+    : destination_(destination),
+      mirror_(std::move(mirror)),
+      registry_(registry),
+      source_(destination.services(), mirror_),
+      topics_(destination, source_, mirror_, registry),
+      schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_.login()),
+      changed_(destination.runtime()),
+      background_(destination.runtime()) {}
+
+void Syncer::start() {
+    background_.spawn(run());
+    background_.spawn(import_schemas());
+}
+
+void Syncer::update(Definition mirror) {
+    mirror_ = std::move(mirror);
+    next_round_ = {};
+    changed_.notify_all();
+}
+
+void Syncer::stop() {
+    background_.stop();
+    schemas_.stop();
+}
+
+Task<> Syncer::close() {
+    stop();
+    co_await source_.close();
+    co_await background_.close();
+}
+
+void Syncer::set_problem(const std::string& subject, const Status& status) {
+    if (status || background_.is_stopped()) {
+        state_.problems.erase(subject);
+        return;
+    }
+    const std::string text = printable(status.error().detail, 500);
+    if (state_.problems.insert_or_assign(subject, text).second)
+        destination_.services().log.write(
+            LogLevel::warning,
+            fmt::format("mirror {}: {}: {}; will retry", mirror_.name, subject, text));
+}
+
+Task<> Syncer::run() {
+    while (!background_.is_stopped()) {
+        if (!promotions_.empty()) {
+            const std::shared_ptr<Promotion> promotion = promotions_.front();
+            promotions_.pop_front();
+            promotion->result = co_await attempt(*promotion);
+            promotion->done.notify_all();
+        }
+        if (destination_.now() >= next_round_) {
+            next_round_ = kNever;
+            co_await round();
+            next_round_ = std::min(next_round_, destination_.now() + mirror_.sync_interval);
+        }
+        const bool is_waiting = pending_ || topics_.has_pending();
+        if (is_waiting && !background_.is_stopped()) co_await settle();
+        state_.notes = topics_.notes();
+        const Instant due =
+            is_waiting ? std::min(next_round_, destination_.now() + kSettleInterval) : next_round_;
+        if (promotions_.empty()) (void)co_await background_.wait(changed_, due);
+    }
+}
+
+Task<> Syncer::import_schemas() {
+    while (!background_.is_stopped()) {
+        const Instant began = destination_.now();
+        Status status = co_await skip_schema_ids(destination_, mirror_, registry_);
+        if (status && MirrorEntry(destination_.image(), mirror_.name).imports_schemas())
+            status = co_await schemas_.run();
+        set_problem("schemas", status);
+        // Each import lists all schemas, so a large registry is read less often.
+        (void)co_await background_.sleep_for(std::max(
+            mirror_.sync_interval, std::min<Duration>(4 * (destination_.now() - began), 1min)));
+    }
+}
+
+Task<> Syncer::round() {
+    const bool is_finished = mirror_.values.contains(key::kFinished);
+    if (is_finished) {
+        std::erase_if(state_.problems, [](const auto& one) { return one.first != "schemas"; });
+        topics_.forget_changes({});
+    } else {
+        survey_ = co_await destination_.survey(mirror_.name);
+    }
+    (void)co_await topics_.store_progress(survey_);
+    const bool reads_groups = !pending_ && !is_finished;
+    Result<Snapshot> snapshot = co_await read_source(reads_groups, false);
+    // A finished mirror only watches for late writes, and its source may be gone for good.
+    if (is_finished) co_return;
+    set_problem(kTheSource, snapshot ? Status() : std::unexpected(snapshot.error()));
+    if (!snapshot) co_return;
+    if (reads_groups) await_records(*snapshot);
+    if (pending_) {
+        // A later end is as safe as the one that could not be read.
+        std::erase_if(pending_->ends,
+                      [&](const auto& one) { return !snapshot->reading.ends.contains(one.first); });
+        for (auto& [key, end] : pending_->ends)
+            end = end == kNoOffset ? snapshot->reading.ends.at(key) : end;
+    }
+    topics_.forget_changes(snapshot->cluster);
+    const Status settings = co_await topics_.read_settings(topics_.next_topics(snapshot->cluster));
+    set_problem("topic settings", settings);
+    const Status acls = co_await copy_acls(snapshot->cluster);
+    set_problem("ACLs", acls);
+}
+
+Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requires_stable) {
+    Snapshot snapshot;
+    if (reads_groups && mirror_.groups.include) {
+        std::vector<std::string> names{"__consumer_offsets"};
+        CO_TRY(const SourceMetadata coordinators, co_await source_.metadata(std::move(names)));
+        snapshot.groups = co_await source_.groups(coordinators, mirror_.groups, requires_stable);
+    }
+    snapshot.reading.at = destination_.now();
+    CO_TRY(snapshot.cluster, co_await source_.metadata());
+    CO_TRY_STATUS(co_await add_topics(snapshot));
+    co_await read_ends(snapshot);
+    const metadata::ImagePtr image = destination_.services().metadata.image_pointer();
+    auto translate = [&, name = mirror_.name] {
+        return local_offsets(*image, name, snapshot.groups);
+    };
+    snapshot.reading.groups = co_await run_on_worker(destination_.runtime(), translate,
+                                                     snapshot.groups.groups.size() > 100);
+    co_return snapshot;
+}
+
+Task<Status> Syncer::add_topics(Snapshot& snapshot) {
+    CO_TRY(std::vector<NewTopic> fresh, co_await topics_.find_new(snapshot.cluster));
+    CO_TRY_STATUS(co_await topics_.create(fresh));
+    snapshot.topics = co_await topics_.add_partitions(snapshot.cluster, survey_);
+    set_problem("new partitions", snapshot.topics);
+    std::set<std::string> failed;
+    for (const NewTopic& one : fresh) {
+        if (one.status) continue;
+        const std::string& subject = *failed.insert("topic " + in_quotes(one.item.name, 250)).first;
+        set_problem(subject, one.status);
+        if (one.status.error().code != ErrorCode::topic_already_exists)
+            snapshot.topics = about(subject, one.status);
+    }
+    const std::string prefix = "topic " + in_quotes("").substr(0, 1);
+    std::erase_if(state_.problems, [&](const auto& one) {
+        return one.first.starts_with(prefix) && !failed.contains(one.first);
+    });
+    co_return Status();
+}
+
+Task<> Syncer::read_ends(Snapshot& snapshot) {
+    const metadata::ImagePtr image = destination_.services().metadata.image_pointer();
+    const MirrorEntry entry(*image, mirror_.name);
+    std::vector<TopicPartition> names;
+    std::vector<std::pair<PartitionKey, bool>> keys;
+    TimeSlice slice(destination_.runtime());
+    for (const metadata::TopicPtr& topic : entry.topics()) {
+        if (slice.is_over()) co_await slice.yield();
+        const MirroredTopic mirrored(*image, topic->name);
+        const SourceTopic* const theirs = snapshot.cluster.find(topic->name);
+        if (theirs == nullptr || mirrored.is_replaced_by(theirs->id)) continue;
+        for (int32_t index = 0; index < std::ssize(theirs->partitions); ++index) {
+            names.push_back({topic->name, PartitionIndex{index}});
+            keys.emplace_back(PartitionKey{topic->id, PartitionIndex{index}},
+                              mirrored.is_read_only());
+        }
+    }
+    const auto ends = co_await source_.offsets(snapshot.cluster, names, client::kLogEnd);
+    if (!ends.empty()) ends_read_at_ = destination_.now();
+    Offsets known;
+    int64_t late = 0;
+    for (size_t i = 0; i < names.size(); ++i) {
+        if (slice.is_over()) co_await slice.yield();
+        const auto& [key, is_copied] = keys[i];
+        const Offset end = ends.contains(names[i]) ? ends.at(names[i]) : kNoOffset;
+        if (end != kNoOffset) known[key] = end;
+        if (is_copied) {
+            snapshot.reading.ends[key] = end;
+        } else if (const auto promoted =
+                       number_in(entry.of(key.topic_id, key.index), key::kPromotedEnd)) {
+            late += std::clamp<int64_t>(end.value() - *promoted, 0, INT32_MAX);
+        }
+    }
+    state_.source_ends = std::move(known);
+    state_.offsets_after_promotion = late;
+}
+
+void Syncer::await_records(Snapshot& snapshot) {
+    set_problem("reading group offsets", snapshot.groups.status);
+    if (snapshot.groups.status)
+        std::erase_if(state_.groups,
+                      [&](const auto& one) { return !snapshot.groups.groups.contains(one.first); });
+    for (const broker::MirroredGroup& group : snapshot.reading.groups) {
+        state_.groups[group.id].is_share = group.is_share;
+        state_.groups[group.id].partitions = group.offsets.size();
+    }
+    if (snapshot.reading.groups.empty()) return set_problem("storing group offsets", {});
+    pending_ = snapshot.reading;
+    pending_->lacks_topics = !snapshot.topics;
+}
+
+Task<> Syncer::settle() {
+    survey_ = co_await destination_.survey(mirror_.name);
+    (void)co_await topics_.apply_settings(survey_);
+    if (!pending_) co_return;
+    Progress progress = progress_of(destination_.image(), *pending_, survey_);
+    if (destination_.services().node.faults.planted("mirror-offsets-early"))
+        progress = Progress::reached;
+    // While the source is down, the older offsets are the ones that a failover needs.
+    if (progress == Progress::behind && ends_read_at_ < pending_->at + kMaxOffsetDelay) co_return;
+    const Status committed =
+        co_await commit(*std::exchange(pending_, std::nullopt), progress != Progress::reached);
+    set_problem("storing group offsets", committed);
+}
+
+Task<Status> Syncer::commit(OffsetReading reading, bool is_ahead) {
+    const Instant read_at = reading.at;
+    std::vector<broker::MirroredGroup> groups = plan_offsets(std::move(reading), survey_);
+    const auto was_ahead = [](const auto& one) { return one.second.state == "ahead"; };
+    if (is_ahead && !groups.empty() && std::ranges::none_of(state_.groups, was_ahead))
+        destination_.services().log.write(
+            LogLevel::warning,
+            fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
+    const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
+    Status status;
+    for (const auto& [id, result] : results) {
+        GroupStatus& group = state_.groups[id];
+        group.error = result.error;
+        if (!result.error.empty()) {
+            status = obstacle(fmt::format("group {}: {}", in_quotes(id), result.error));
+            continue;
+        }
+        group.state = is_ahead ? "ahead" : "mirrored";
+        if (result.has_moved) group.state = "moved";
+        group.read_at = read_at;
+    }
+    co_return status;
+}
+
+Task<Status> Syncer::copy_acls(const SourceMetadata& cluster) {
+    if (!MirrorEntry(destination_.image(), mirror_.name).copies_acls()) co_return Status();
+    CO_TRY(const auto acls, co_await source_.acls());
+    const metadata::ImagePtr image = destination_.services().metadata.image_pointer();
+    auto plan = [&, name = mirror_.name] {
+        // A cluster that was set up anew may have the old id, but none of the topics.
+        const Topics own = MirrorEntry(*image, name).topics();
+        const bool is_same_cluster =
+            own.empty() || std::ranges::any_of(own, [&](const metadata::TopicPtr& topic) {
+                const SourceTopic* const theirs = cluster.find(topic->name);
+                return theirs != nullptr &&
+                       !MirroredTopic(*image, topic->name).is_replaced_by(theirs->id);
+            });
+        return plan_acls(*image, name, acls, is_same_cluster);
+    };
+    std::vector<AclStep> steps = co_await run_on_worker(destination_.runtime(), plan);
+    for (AclStep& step : steps) {
+        CO_TRY(const auto errors,
+               co_await destination_.change(mirror_, step.operation, step.items));
+        if (!errors.empty()) co_return std::unexpected(errors.begin()->second);
+        destination_.services().log.write(
+            LogLevel::info, fmt::format("mirror {}: {} {} ACL(s)", mirror_.name,
+                                        step.operation == Operation::add_acls ? "added" : "removed",
+                                        step.items.size()));
+    }
+    co_return Status();
+}
+
+Task<Status> Syncer::promote(client::MirrorCommand command) {
+    const Instant deadline = destination_.now() + command.timeout;
+    const auto promotion =
+        std::make_shared<Promotion>(std::move(command), deadline, destination_.runtime());
+    promotions_.push_back(promotion);
+    changed_.notify_all();
+    (void)co_await background_.wait(promotion->done, deadline);
+    if (promotion->is_committing && !promotion->result) (void)co_await promotion->done.wait();
+    if (promotion->result) co_return *promotion->result;
+    promotion->deadline = kLongAgo;
+    std::erase(promotions_, promotion);
+    if (background_.is_stopped())
+        co_return fail(ErrorCode::not_coordinator, "another broker is taking over the mirror");
+    co_return obstacle(last_obstacle_.empty() ? "the source does not respond in time"
+                                              : last_obstacle_);
+}
+
+Task<Status> Syncer::attempt(Promotion& promotion) {
+    CO_TRY(Topics topics, named_topics(destination_.image(), promotion.command));
+    const bool is_done =
+        promotion.command.all_topics
+            ? mirror_.values.contains(key::kFinished)
+            : std::ranges::none_of(topics, [this](const auto& topic) {
+                  return MirroredTopic(destination_.image(), topic->name).is_read_only();
+              });
+    if (is_done) co_return Status();
+    const Status ready = co_await prepare(promotion.command, topics);
+    last_obstacle_ = ready ? "" : ready.error().detail;
+    if (!ready) co_return obstacle(last_obstacle_);
+    if (!promotion.command.executes) co_return Status();
+    if (destination_.now() >= promotion.deadline || background_.is_stopped())
+        co_return obstacle("the time is over");
+    promotion.is_committing = true;
+    CO_TRY_STATUS(co_await switch_over(destination_, mirror_, promotion.command, topics, survey_));
+    co_return Status();
+}
+
+Task<Status> Syncer::prepare(const client::MirrorCommand& command, Topics& topics) {
+    constexpr size_t kMaxStandstills = 64;
+    const Instant began = destination_.now();
+    CO_TRY(Snapshot snapshot, co_await read_source(true, true));
+    if (command.all_topics) CO_TRY_STATUS(snapshot.topics);
+    CO_TRY(topics, named_topics(destination_.image(), command));
+    std::erase_if(topics, [this](const auto& topic) {
+        return !MirroredTopic(destination_.image(), topic->name).is_read_only();
+    });
+    survey_ = co_await destination_.survey(mirror_.name);
+    Topics needed = topics;
+    const MirroredTopic schemas(destination_.image(), metadata::kSchemasTopic);
+    if (schemas.mirror == mirror_.name && schemas.is_read_only())
+        needed.push_back(destination_.image().topic(metadata::kSchemasTopic));
+    const Status caught_up = check_caught_up(snapshot, needed);
+    keep_only(topics, snapshot.reading);
+    if (standstills_.size() == kMaxStandstills) standstills_.clear();
+    Standstill& standstill = standstills_[command.topics];
+    if (std::string now = fingerprint_of(snapshot.reading); now != standstill.fingerprint)
+        standstill = {std::move(now), destination_.now()};
+    CO_TRY_STATUS(caught_up);
+    CO_TRY_STATUS(check_stable(snapshot.groups, topics));
+    if (!command.executes) co_return Status();
+    if (began - standstill.since < kStandstill)
+        co_return obstacle(
+            "the source's records and group offsets have not stood still for 5 s: stop its "
+            "producers and consumers");
+    // The same offsets were read then.
+    snapshot.reading.at = began + -kStandstill;
+    for (const auto& [key, end] : snapshot.reading.ends) {
+        if (!is_confirmed(survey_, key, snapshot.reading.at) &&
+            !destination_.services().node.faults.planted("promote-behind"))
+            co_return obstacle("a partition has not been compared with the source in the last 5 s");
+    }
+    co_return co_await copy_the_rest(std::move(snapshot), topics);
+}
+
+Status Syncer::check_caught_up(const Snapshot& snapshot, const Topics& topics) const {
+    if (destination_.services().node.faults.planted("promote-behind")) return {};
+    for (const metadata::TopicPtr& topic : topics) {
+        if (MirroredTopic(destination_.image(), topic->name).state == MirrorState::paused)
+            return obstacle(fmt::format("topic {} is paused", topic->name));
+        for (const auto& [index, partition] : topic->partitions) {
+            const auto because = [&](std::string_view why) {
+                return obstacle(fmt::format("{}-{}: {}", topic->name, index.value(), why));
+            };
+            const auto status = survey_.find({topic->id, index});
+            const auto end = snapshot.reading.ends.find({topic->id, index});
+            if (status == survey_.end()) return because("its leader here does not respond");
+            if (!status->second.reason.empty()) return because(status->second.reason);
+            if (end == snapshot.reading.ends.end() || end->second == kNoOffset)
+                return because("the source does not report its end");
+            if (end->second != status->second.high_watermark)
+                return because(
+                    fmt::format("the source ends at {}, and the copy at {}: stop the source's "
+                                "producers, and wait for the copy",
+                                end->second.value(), status->second.high_watermark.value()));
+        }
+    }
+    return {};
+}
+
+Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
+    std::vector<std::string> names;
+    for (const metadata::TopicPtr& topic : topics) names.push_back(topic->name);
+    CO_TRY_STATUS(co_await topics_.read_settings(names));
+    CO_TRY_STATUS(co_await topics_.apply_settings(survey_));
+    for (const std::string& name : names) {
+        if (topics_.is_pending(name))
+            co_return obstacle(
+                fmt::format("changed settings of topic {} are not copied yet", name));
+    }
+    const Status acls = co_await copy_acls(snapshot.cluster);
+    CO_TRY_STATUS(about("ACLs", acls));
+    if (MirrorEntry(destination_.image(), mirror_.name).imports_schemas()) {
+        const Status imported = co_await schemas_.run();
+        CO_TRY_STATUS(about("schemas", imported));
+    }
+    pending_.reset();
+    co_return co_await commit(std::move(snapshot.reading), false);
+}
+
+}  // namespace ottla::mirroring

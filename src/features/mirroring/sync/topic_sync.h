@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// TopicSync: creates a mirror's topics, adds partitions, and copies settings.
+//
+// Invariant: settings are applied only after every partition has seen, later than they were read, that
+// the source's log continues its own. So those of a recreated topic never shorten the retention here.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "contracts/schema_registry.h"
+#include "features/mirroring/destination.h"
+#include "features/mirroring/source.h"
+#include "features/mirroring/sync/plan.h"
+
+namespace ottla::mirroring {
+
+/// A selected topic of the source that the mirror does not have yet.
+struct NewTopic {
+    /// For add_topics or adopt_topics.
+    MirrorChange::Item item;
+    /// topic_already_exists: a local topic has its name.
+    Status status;
+};
+
+class TopicSync {
+public:
+    TopicSync(Destination& destination,
+              Source& source,
+              const Definition& mirror,
+              broker::SchemaRegistry& registry)
+        : destination_(destination), source_(source), mirror_(mirror), registry_(registry) {}
+
+    /// Changes nothing.
+    Task<Result<std::vector<NewTopic>>> find_new(const SourceMetadata& cluster);
+    /// Creates those without an error, and sets the errors of those that fail.
+    Task<Status> create(std::vector<NewTopic>& topics);
+    Task<Status> add_partitions(const SourceMetadata& cluster, const Survey& survey);
+
+    /// Those of topics that are no longer being copied from that cluster.
+    void forget_changes(const SourceMetadata& cluster);
+    /// The next few hundred topics in turn, so that a round costs the same in a large cluster.
+    std::vector<std::string> next_topics(const SourceMetadata& cluster);
+    Task<Status> read_settings(std::vector<std::string> topics);
+    Task<Status> apply_settings(const Survey& survey);
+    [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
+    [[nodiscard]] bool is_pending(const std::string& topic) const {
+        return pending_.contains(topic);
+    }
+
+    /// Stores how complete the compacted topics are, and removes the entries of deleted topics.
+    Task<Status> store_progress(const Survey& survey);
+
+    /// A sentence for each setting that is not copied.
+    [[nodiscard]] std::vector<std::string> notes() const;
+
+private:
+    struct Change {
+        MirrorChange::Item item;
+        Instant read_at;
+        std::string error{};
+    };
+    Task<Result<std::map<std::string, Result<TopicSettings>>>> settings_of(
+        std::vector<std::string> topics);
+    Task<bool> has_no_schemas();
+
+    Destination& destination_;
+    Source& source_;
+    const Definition& mirror_;
+    broker::SchemaRegistry& registry_;
+    std::string last_read_;
+    /// By topic.
+    std::map<std::string, Change> pending_;
+    std::map<std::string, Change> refused_;
+    /// By setting, one topic that has it.
+    std::map<std::string, std::string> skipped_;
+};
+
+}  // namespace ottla::mirroring
