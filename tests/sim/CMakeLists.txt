@@ -19,6 +19,7 @@ ottla_units(ottla_simulator
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_move.cc workload_share.cc
     UNIT recovery_node.cc recovery_scenario.cc
+    UNIT mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc
@@ -55,7 +56,7 @@ endfunction()
 ottla_holds(600 storage)
 ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing recovery)
-ottla_holds(30 backup overload)
+ottla_holds(30 backup mirror overload)
 ottla_holds(15 quorum-balancer quorum-mixed quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)
 ottla_holds(3 transaction-points)
@@ -80,6 +81,8 @@ ottla_finds_bugs(quorum-registry append-schema-unfenced confirm-schema-early rea
 ottla_finds_bugs(quorum-expiry ignore-purges)
 ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload serve-unchecked-object
     ignore-later-remote-aborts)
+ottla_finds_bugs(mirror mirror-aborted-records mirror-keeps-producers mirror-misses-silently mirror-misses-tombstones
+    mirror-offsets-early mirror-over-commits mirror-trims-protected mirror-without-comparison produce-to-mirror promote-behind)
 ottla_finds_bugs(recovery delete-diverged-log roll-back-retention)
 ottla_finds_bugs(backup backup-follows-loss delete-named-segments)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)

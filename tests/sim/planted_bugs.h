@@ -130,12 +130,32 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"late-flush-undoes-truncation", {"storage", "points"}, {kFileCorrupt}},
     // A read_committed reader's list of aborted transactions is made some time after its records.
     {"list-aborted-later", {"storage", "points"}, {"says the index"}},
+    // A mirror ignores the source's list of aborted transactions.
+    {"mirror-aborted-records", {"mirror"}, {"(mirror invariant 1)"}},
+    // Mirrored batches keep the source's producer ids and sequences.
+    {"mirror-keeps-producers", {"mirror"}, {"(mirror invariant 4)"}},
+    // A mirror jumps over deleted records without a report.
+    {"mirror-misses-silently", {"mirror"}, {"(mirror invariant 2)"}},
+    // A mirror crosses compacted offsets however long it was behind.
+    {"mirror-misses-tombstones", {"mirror"}, {"(mirror invariant 7)"}},
+    // Group offsets are stored before their records have arrived.
+    {"mirror-offsets-early", {"mirror"}, {"(mirror invariant 6)"}},
+    // A mirrored offset replaces a client's commit.
+    {"mirror-over-commits", {"mirror"}, {"(mirror invariant 6)"}},
+    // A protected copy follows the source's log start.
+    {"mirror-trims-protected", {"mirror"}, {"(mirror invariant 3)"}},
+    // A mirror continues at its end without comparing its last records.
+    {"mirror-without-comparison", {"mirror"}, {"(mirror invariant 7)"}},
     // A connection that moves to another shard loses the first request that it had already read.
     {"move-drops-request", {"cluster"}, {"unexpected correlation id"}},
     // A batch enters the journal while an earlier one of its client waits for admission.
     {"overtake-queued-batch", {"cluster"}, {"OUT_OF_ORDER_SEQUENCE_NUMBER"}},
     // The pending file reuses the place of entries that are not committed yet.
     {"overwrite-pending-entries", {"storage", "points"}, {kWrongAfterRestart}},
+    // A mirrored topic takes a client's records.
+    {"produce-to-mirror", {"mirror"}, {"(mirror invariant 4)"}},
+    // A promotion does not wait for the copy.
+    {"promote-behind", {"mirror"}, {"(mirror invariant 5)"}},
     // The schema registry responds from its own copy without catching up with the leader.
     {"read-stale-schemas", {"quorum-registry"}, {"(invariant 13)"}},
     // What a checkpoint said about a deleted log is taken for the new one of its name.

@@ -72,11 +72,15 @@ void RecoveryNode::set(std::string_view name, const std::string& value) {
     CHECK(accepted, "the scenario's settings are valid");
 }
 
-void RecoveryNode::serve_with_store(SimBucket& bucket, uint32_t shards) {
-    bucket_ = &bucket;
+void RecoveryNode::serve(uint32_t shards) {
     shards_ = shards;
     set("process.roles", "broker,controller");
     set("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
+}
+
+void RecoveryNode::serve_with_store(SimBucket& bucket, uint32_t shards) {
+    bucket_ = &bucket;
+    serve(shards);
     set("ottla.remote.storage", "s3://simulated");
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node of the scenarios `recovery` and `backup`, with what an operator can do to it. It has no Witness, because
+// A node of the scenarios `recovery`, `backup` and `mirror`, with what an operator can do to it. It has no Witness, because
 // a recovery breaks Raft's invariants on purpose.
 #pragma once
 
@@ -27,7 +27,9 @@ public:
     RecoveryNode& operator=(const RecoveryNode&) = delete;
 
     void set(std::string_view name, const std::string& value);
-    /// Makes a controller a broker too, with this remote store.
+    /// Makes a controller a broker too.
+    void serve(uint32_t shards);
+    /// The same with this remote store.
     void serve_with_store(SimBucket& bucket, uint32_t shards);
     /// From now on, `supervise` restarts it whenever it has ended.
     void start();
@@ -36,6 +38,7 @@ public:
     void cut_power();
     /// Begins a clean stop of a node that serves.
     void stop();
+    [[nodiscard]] Process& process() { return process_; }
     [[nodiscard]] bool is_running() const { return process_.is_running(); }
     [[nodiscard]] bool is_serving() const;
 

@@ -59,6 +59,7 @@ ScenarioOutcome run_quorum_tiering_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_overload_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_recovery_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_mirror_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_backup_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_fencing_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_groups_scenario(const ScenarioOptions& options);

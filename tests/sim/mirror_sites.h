@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// The two clusters of the scenario `mirror`, and their faults. Nodes 1 to 3 are the source, and
+// 4 to 6 the destination. The clients share one machine, which no fault cuts off.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "client/client.h"
+#include "tests/sim/recovery_node.h"
+#include "tests/sim/scenario.h"
+
+namespace ottla::sim {
+
+enum class Site : uint8_t { source, destination };
+
+class MirrorSites {
+public:
+    static constexpr size_t kNodes = 3;
+
+    explicit MirrorSites(const ScenarioOptions& options);
+    ~MirrorSites() { laptop.kill(); }
+    MirrorSites(const MirrorSites&) = delete;
+    MirrorSites& operator=(const MirrorSites&) = delete;
+
+    static std::string host(Site site, size_t index);
+    static std::string address(Site site);
+    RecoveryNode& node(Site site, size_t index) {
+        return nodes_[(static_cast<size_t>(site) * kNodes) + index];
+    }
+    /// It lives as long as the run.
+    client::Client& new_client(Site site);
+
+    void wait(Duration span);
+    /// Runs the world until the task ends. An error is a violation.
+    void finish(Task<Status> task, const std::string& what);
+    /// One fault, which ends by itself within 12 s.
+    void strike(bool spares_destination);
+    /// Between one node of the destination and the whole source.
+    void cut_off(size_t index, Duration span);
+    /// Waits until the faults have ended and all nodes serve.
+    void settle();
+    void violate(const std::string& what);
+
+    World world;
+    Random random;
+    Process& laptop;
+    std::string failure;
+
+private:
+    void undo_after(Duration span, std::function<void()> undo);
+    void cut(const std::string& one, const std::string& other, Duration span);
+
+    std::deque<RecoveryNode> nodes_;
+    std::deque<client::Client> clients_;
+    std::multimap<Duration, std::function<void()>> undos_;
+};
+
+}  // namespace ottla::sim
