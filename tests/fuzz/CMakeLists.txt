@@ -36,6 +36,7 @@ ottla_fuzzer(registry)
 ottla_fuzzer(rest_records)
 ottla_fuzzer(image)
 ottla_fuzzer(otlp)
+ottla_fuzzer(mirroring)
 ottla_fuzzer(json_request base protocol)
 ottla_fuzzer(schemas base schemas)
 

@@ -55,6 +55,7 @@ TEST(FuzzCorpus, Registry) { replay("registry", fuzz_registry); }
 TEST(FuzzCorpus, RestRecords) { replay("rest_records", fuzz_rest_records); }
 TEST(FuzzCorpus, Image) { replay("image", fuzz_image); }
 TEST(FuzzCorpus, JsonRequest) { replay("json_request", fuzz_json_request); }
+TEST(FuzzCorpus, Mirroring) { replay("mirroring", fuzz_mirroring); }
 TEST(FuzzCorpus, Otlp) { replay("otlp", fuzz_otlp); }
 TEST(FuzzCorpus, Schemas) { replay("schemas", fuzz_schemas); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }

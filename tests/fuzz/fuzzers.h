@@ -32,6 +32,7 @@ void fuzz_registry(std::span<const std::byte> input);
 void fuzz_rest_records(std::span<const std::byte> input);
 void fuzz_image(std::span<const std::byte> input);
 void fuzz_json_request(std::span<const std::byte> input);
+void fuzz_mirroring(std::span<const std::byte> input);
 void fuzz_otlp(std::span<const std::byte> input);
 void fuzz_schemas(std::span<const std::byte> input);
 

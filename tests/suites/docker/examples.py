@@ -127,6 +127,24 @@ class Tiered(unittest.TestCase):
         self.assertEqual(ottla("consume", "t", "--to-end").stdout, "a\n")
 
 
+class Mirror(unittest.TestCase):
+    def test_the_second_cluster_takes_over(self):
+        project = Project("mirror", ROOT / "docker/mirror/compose.yaml")
+        self.addCleanup(project, "down", "-v")
+        project("up", "-d", "--no-build")
+        wait_healthy(*project.containers().values())
+
+        def on(service, line):
+            return project("exec", "-T", service, "sh", "-c", line).stdout
+
+        on("east", "ottla topic create orders && echo hello | ottla produce orders")
+        on("west", "ottla mirror create east --source east:19092")
+        on("west", "ottla consume orders --from-beginning --max-messages 1")
+        project("kill", "east")
+        on("west", "ottla mirror failover east --all-topics --execute && echo again | ottla produce orders")
+        self.assertEqual(on("west", "ottla consume orders --to-end"), "hello\nagain\n")
+
+
 class LostQuorum(unittest.TestCase):
     def test_the_quorum_is_recovered_after_the_loss_of_two_volumes(self):
         project = Project("lost", ROOT / "docker/compose.yaml")

@@ -80,6 +80,26 @@ class Runbooks(unittest.TestCase):
         recording.record(16)
         recording.expect_quiet(alert)
 
+    def test_a_mirror_loses_its_source_and_finds_another_topic(self):
+        source, node = self.node(), self.node()
+        cli(source, "topic", "create", "t")
+        recording = self.watch(node)
+        cli(node, "mirror", "create", "m", "--source", source.address)
+        source.kill()
+        wait_until(lambda: total(node, "ottla_mirror_lag_seconds") > 0)
+        recording.record(7)
+        recording.expect("OttlaMirrorLags")
+        source.start()
+        cli(source, "topic", "delete", "t")
+        cli(source, "topic", "create", "t")
+        wait_until(lambda: total(node, "ottla_mirror_stopped") == 1)
+        recording.record(7)
+        recording.expect("OttlaMirrorIncomplete")
+        cli(node, "topic", "delete", "t")
+        wait_until(lambda: total(node, "ottla_mirror_") == total(node, "ottla_mirror_partitions") == 1)
+        recording.record(2)
+        recording.expect_quiet("OttlaMirrorLags", "OttlaMirrorIncomplete")
+
     def test_nodes_fail_and_return(self):
         cluster = self.enterContext(LocalCluster())
         first, second, third = cluster.nodes

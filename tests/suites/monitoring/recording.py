@@ -45,7 +45,7 @@ class Recording:
                 name, _, labels = series.rstrip("}").partition("{")
                 if name == "ottla_certificate_expiry_timestamp_seconds":
                     value -= time.time()  # promtool's clock starts at 0.
-                elif name == "ottla_group_lag_seconds":
+                elif name in ("ottla_group_lag_seconds", "ottla_mirror_lag_seconds"):
                     value *= LAG_SPEEDUP
                 labels = ",".join(filter(None, [labels, f'job="ottla",instance="{number}"']))
                 samples[f"{name}{{{labels}}}"] = value

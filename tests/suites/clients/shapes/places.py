@@ -11,6 +11,7 @@ import tempfile
 from collections.abc import Iterator
 
 import kafka_store
+import mirrors
 import tiered
 from harness import Broker
 from local_cluster import wait_until
@@ -79,4 +80,23 @@ def is_backed_up(broker: Broker, logs: list[Log]) -> bool:
     return [(row.get("start_offset"), row.get("end_offset")) for row in rows] == [log.stable_range() for log in logs]
 
 
-PLACES = {"local": local, "tiered": remote, "restored": restored}
+@contextlib.contextmanager
+def mirrored(kind: type[Broker], shapes: list[Shape]) -> Iterator[list[Log]]:
+    """With Kafka, clients read the source itself."""
+    with local(kind, shapes) as logs, Broker(*SETTINGS) as copy:
+        if kind is not ApacheKafka:
+            mirrors.create(copy, logs[0].broker)
+            for log in logs:
+                start, end = log.stable_range()
+                is_open = end < log.end_offset()
+                mirrors.wait_for(copy, log.topic, **({"reason": "transaction"} if is_open else {"log_end": end}))
+                wait_until(lambda log=log, start=start: tiered.offset(copy, log.topic, tiered.LOG_START) == start)
+            mirrors.do(copy, "mirror failover m --all-topics --execute")
+            for log in logs:
+                log.broker = copy
+                log.forget_open()
+                log.records = [record for record in log.records if record.producer.state == "committed"]
+        yield logs
+
+
+PLACES = {"local": local, "tiered": remote, "restored": restored, "mirrored": mirrored}

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`ottla mirror` between two nodes. The suite `mirroring` has the long cases, and Apache Kafka as the source."""
+
+import contextlib
+import unittest
+
+from console_client import Console, Node
+from harness import cli, free_port
+from local_cluster import states, wait_until
+from messages import Connection
+from mirrors import create, do, failure, group_states, notes, partition, records, rows, wait_for
+from registry_client import avro, with_listeners
+
+READ_ONLY = 42205
+
+
+def setting(node, topic, name):
+    resource = {"resource_type": 2, "resource_name": topic, "configuration_keys": [name]}
+    with contextlib.closing(Connection(node.port)) as connection:
+        return connection.succeed("DescribeConfigs", 4, {"resources": [resource]})["results"][0]["configs"][0]["value"]
+
+
+def trim(node, topic, offset):
+    with contextlib.closing(Connection(node.port)) as connection:
+        connection.delete_records(topic, 0, offset)
+
+
+class Mirror(unittest.TestCase):
+    def setUp(self):
+        self.source = self.enterContext(Node("log.retention.hours=8760"))
+        self.copy = self.enterContext(Node())
+        do(self.source, "topic create t")
+        do(self.source, "produce t", "a\nb\nc\n")
+
+    def test_records_topics_settings_and_offsets_follow(self):
+        trim(self.source, "t", 1)
+        do(self.source, "consume t --group g --from-beginning --max-messages 1")
+        create(self.copy, self.source)
+        wait_for(self.copy, "t", log_end=3, lag=0)
+        self.assertEqual(records(self.copy, "t"), records(self.source, "t"))
+        self.assertEqual(setting(self.copy, "t", "retention.ms"), str(8760 * 3600 * 1000))
+        for line in ("produce t", "topic alter t --partitions 2", "config alter topic t --set segment.ms=99999"):
+            self.assertIn("mirror m", failure(self.copy, line, "x\n"))
+        self.assertIn("read-only", failure(self.copy, "config alter topic t --set ottla.mirror.state=promoted"))
+        self.assertIn("not promoted", failure(self.copy, "mirror delete m"))
+
+        do(self.source, "topic create u")
+        do(self.source, "topic alter t --partitions 2")
+        do(self.source, "config alter topic t --set segment.ms=99999")
+        wait_until(lambda: len(rows(self.copy, "mirror describe m")) == 3)
+        wait_until(lambda: setting(self.copy, "t", "segment.ms") == "99999")
+        wait_until(lambda: group_states(self.copy) == {"g": "mirrored"})
+        self.assertEqual(do(self.copy, "consume t --group g --max-messages 1"), "c\n")
+        wait_until(lambda: group_states(self.copy) == {"g": "moved"})
+        self.assertEqual(Console(self.copy.admin).call("Mirrors")["mirrors"][0]["topics"], 2)
+
+        self.assertIn("nothing was promoted", failure(self.copy, "mirror promote m t --execute --timeout-ms 1500"))
+        self.source.kill()
+        do(self.copy, "mirror failover m --all-topics")
+        self.assertEqual(partition(self.copy, "t")["state"], "mirroring")
+        do(self.copy, "mirror failover m --all-topics --execute")
+        do(self.copy, "produce t --partition 0", "d\n")
+        do(self.copy, "mirror delete m")
+        self.assertEqual(records(self.copy, "t", "%o %v"), ["1 b", "2 c", "3 d"])
+
+    def test_create_names_a_mistake_and_changes_nothing(self):
+        good = f"--source {self.source.address}"
+        for options, why in (
+            (f"--source 127.0.0.1:{free_port()}", "cannot use the source"),
+            (f"--source {self.copy.address}", "this cluster itself"),
+            (f"{good} --set topics.includ=t", "not a setting"),
+            (f"{good} --set topics.include=*", "not a regular expression"),
+            (f"{good} --set acls.enable=true", "no authorizer"),
+        ):
+            self.assertIn(why, failure(self.copy, f"mirror create m {options}"))
+        self.assertEqual(create(self.copy, self.source, "--dry-run")[0]["state"], "new")
+        self.assertEqual(rows(self.copy, "mirror list") + rows(self.copy, "topic list"), [])
+
+    def test_a_recreated_topic_leaves_the_copy_alone(self):
+        create(self.copy, self.source)
+        wait_for(self.copy, "t", log_end=3)
+        do(self.source, "topic delete t")
+        wait_for(self.copy, "t", reason="does not have it")
+        do(self.source, "topic create t --config retention.ms=600000")
+        do(self.source, "produce t", "1\n2\n3\n4\n")
+        wait_for(self.copy, "t", state="stopped", reason="created again", log_end=3)
+        wait_until(lambda: "weak" in states(self.copy).values())
+        self.assertNotEqual(setting(self.copy, "t", "retention.ms"), "600000")
+        do(self.copy, "topic delete t")
+        wait_for(self.copy, "t", state="mirroring", log_end=4)
+        do(self.copy, "topic undelete t --as saved")
+        do(self.copy, "produce saved", "d\n")
+        self.assertEqual(records(self.copy, "saved", "%v"), list("abcd"))
+
+    def test_a_protected_copy_keeps_its_records(self):
+        create(self.copy, self.source)
+        wait_for(self.copy, "t", log_end=3)
+        do(self.copy, "config alter topic t --set ottla.deletion.protection=true")
+        trim(self.source, "t", 2)
+        do(self.source, "config alter topic t --set retention.ms=600000 --set segment.ms=99999")
+        wait_until(lambda: "shorter retention" in notes(self.copy))
+        self.assertEqual(setting(self.copy, "t", "segment.ms"), "99999")
+        self.assertEqual(records(self.copy, "t", "%v"), list("abc"))
+        do(self.copy, "config alter topic t --set ottla.deletion.protection=false")
+        wait_until(lambda: records(self.copy, "t", "%v") == ["c"])
+        wait_until(lambda: setting(self.copy, "t", "retention.ms") == "600000")
+
+    def test_missed_records_are_reported(self):
+        create(self.copy, self.source, "--set follow.log.start=false")
+        wait_for(self.copy, "t", log_end=3)
+        do(self.copy, "mirror pause m t")
+        do(self.source, "produce t", "d\ne\n")
+        trim(self.source, "t", 5)
+        do(self.copy, "mirror resume m t")
+        wait_for(self.copy, "t", log_end=5, reason="missed 2 offset")
+        wait_until(lambda: b"before they were copied" in cli(self.copy, "cluster", "health").stderr)
+        self.assertEqual(records(self.copy, "t", "%v"), list("abc"))
+
+
+class Schemas(unittest.TestCase):
+    def setUp(self):
+        self.source, self.copy = (self.enterContext(with_listeners(Node())) for _ in range(2))
+
+    def check_schemas(self, options):
+        theirs, ours = self.source.registry, self.copy.registry
+        self.assertEqual(ours("GET /subjects"), [])
+        theirs.register("z", avro(name="Part"))
+        theirs.register("a", avro(part="Part"), references=[{"name": "Part", "subject": "z", "version": 1}])
+        last = theirs.register("gone", avro(name="Gone"))
+        theirs("DELETE /subjects/gone")
+        create(self.copy, self.source, options)
+        wait_until(lambda: ours("GET /subjects?deletedOnly=true") == ["gone"])
+        self.assertEqual(ours("GET /schemas/ids/2")["schema"], theirs("GET /schemas/ids/2")["schema"])
+        self.assertEqual(ours.register("new", avro(name="New")), READ_ONLY)
+        do(self.copy, "mirror failover m --all-topics --execute")
+        wait_until(lambda: ours.register("new", avro(name="New")) > last + 100_000)
+
+    def test_schemas_come_with_their_topic(self):
+        self.check_schemas("")
+
+    def test_schemas_are_imported_over_http(self):
+        self.check_schemas(f"--set schema.registry.url={self.source.registry.url}")
+
+    def test_an_id_with_another_schema_stops_the_import(self):
+        self.source.registry.register("theirs", avro(name="A"))
+        self.copy.registry.register("ours", avro(name="B"))
+        create(self.copy, self.source, f"--set schema.registry.url={self.source.registry.url}")
+        wait_until(lambda: "with id 1" in notes(self.copy))
+        self.assertEqual(self.copy.registry("GET /subjects"), ["ours"])
+
+
+if __name__ == "__main__":
+    unittest.main()

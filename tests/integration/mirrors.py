@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the tests of mirroring share: commands, waits, the manual's procedures, and a slow link."""
+
+import contextlib
+import json
+import pathlib
+import queue
+import re
+import shlex
+import socket
+import threading
+import time
+
+from harness import OTTLA, cli, free_port, run
+from local_cluster import wait_until
+
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/MIRRORING.md"
+
+
+def do(target, line, stdin=""):
+    return cli(target, *shlex.split(line), stdin=stdin.encode()).stdout.decode()
+
+
+def rows(target, line):
+    return json.loads(do(target, line + " --output json"))
+
+
+def failure(target, line, stdin=""):
+    done = cli(target, *shlex.split(line), stdin=stdin.encode(), check=False)
+    assert done.returncode == 1, (line, done)
+    return done.stderr.decode()
+
+
+def notes(target, name="m"):
+    return cli(target, "mirror", "describe", name).stderr.decode()
+
+
+def create(target, source, options=""):
+    return rows(target, f"mirror create m --source {source.address} --set sync.interval.ms=200 {options}")
+
+
+def partition(target, topic, name="m"):
+    return next((row for row in rows(target, f"mirror describe {name}") if row["topic"] == topic), {})
+
+
+def wait_for(target, topic, name="m", reason="", **fields):
+    """Until the topic's first partition has these fields, and a reason that contains `reason`."""
+    seen = []
+
+    def is_there():
+        seen[:] = [partition(target, topic, name)]
+        return seen[0] and fields.items() <= seen[0].items() and reason in seen[0]["reason"]
+
+    try:
+        wait_until(is_there)
+    except AssertionError as late:
+        raise AssertionError(f"{seen} never got {fields} {reason}: {notes(target, name)}") from late
+
+
+def group_states(target, name="m"):
+    return {row["group"]: row["state"] for row in rows(target, f"mirror describe {name} --groups")}
+
+
+def records(target, topic, layout="%p %o %d %k %v %h"):
+    line = f"consume {topic} --to-end --isolation-level read_committed --format '{layout}\\n'"
+    return sorted(do(target, line).splitlines())
+
+
+class Procedure:
+    """A section of the manual. `values` replace words such as OLD."""
+
+    def __init__(self, title, **values):
+        section = PAGE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
+        self.steps, self.values = re.split(r"(?m)^\d\. ", section), values
+
+    def run(self, step):
+        """The output of each command of that step."""
+        lines = re.findall(r"(?m)^ +ottla (.*)$", self.steps[step])
+        assert lines, f"step {step} has no command"
+        commands = [[str(self.values.get(word, word)) for word in shlex.split(line)] for line in lines]
+        return [run(OTTLA, *words).stdout.decode() for words in commands]
+
+
+class SlowLink:
+    """Forwards a local port to `target_port`, with a delay in each direction and a rate for each connection."""
+
+    def __init__(self, target_port, delay=0.0, bytes_per_second=1e12):
+        self.target_port, self.delay, self.bytes_per_second = target_port, delay, bytes_per_second
+        self.listener = socket.create_server(("127.0.0.1", free_port()))
+        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+    def _accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self._connect, args=self.listener.accept()[:1], daemon=True).start()
+
+    def _connect(self, near):
+        with contextlib.suppress(OSError), near, socket.create_connection(("127.0.0.1", self.target_port)) as far:
+            threads = []
+            for source, target in ((near, far), (far, near)):
+                target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                pieces = queue.SimpleQueue()
+                threads.append(threading.Thread(target=self._read, args=(source, pieces), daemon=True))
+                threads.append(threading.Thread(target=self._write, args=(pieces, target), daemon=True))
+            for thread in threads:
+                thread.start()
+            for thread in threads:
+                thread.join()
+
+    def _read(self, source, pieces):
+        with contextlib.suppress(OSError):
+            while data := source.recv(16384):
+                pieces.put((time.monotonic() + self.delay, data))
+        pieces.put(None)
+
+    def _write(self, pieces, target):
+        with contextlib.suppress(OSError):
+            for due, data in iter(pieces.get, None):
+                time.sleep(max(due - time.monotonic(), len(data) / self.bytes_per_second))
+                target.sendall(data)
+            target.shutdown(socket.SHUT_RDWR)
+
+
+def behind_link(broker, **options):
+    """From its next start on, the broker has a second listener, which is reached through the returned link."""
+    link = SlowLink(free_port(), **options)
+    broker.overrides += [
+        f"listeners=PLAINTEXT://{broker.address},FAR://127.0.0.1:{link.target_port}",
+        f"advertised.listeners=PLAINTEXT://{broker.address},FAR://{link.address}",
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,FAR:PLAINTEXT,CONTROLLER:PLAINTEXT",
+    ]
+    return contextlib.closing(link)

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real clients leave Apache Kafka by the manual's procedure, through kills on both sides."""
+
+import concurrent.futures
+import contextlib
+import faulthandler
+import os
+import threading
+import unittest
+
+import suite
+from harness import Broker, cli
+from librdkafka import kafka
+from local_cluster import LocalCluster, wait_until
+from mirrors import Procedure, create, do, group_states, records, wait_for
+from old_kafka import OldKafka, ZooKeeper
+
+os.environ.setdefault("KAFKA_HEAP", "-Xmx512m -XX:TieredStopAtLevel=1")
+SMALL = ["transaction.state.log.num.partitions=1", "log.cleaner.dedupe.buffer.size=4194304"]
+SMALL += ["share.coordinator.state.topic.num.partitions=1", "group.share.min.heartbeat.interval.ms=500"]
+SMALL += ["group.share.heartbeat.interval.ms=500", "auto.create.topics.enable=false"]
+
+
+class Applications:
+    """A producer of numbers, a transactional copy from `input` to `output`, and a group that reads the output."""
+
+    def __init__(self):
+        self.produced, self.read = 0, []
+        self.stopping = threading.Event()
+
+    @contextlib.contextmanager
+    def running(self, cluster, produces=True):
+        self.common = {"bootstrap.servers": cluster.address, "log_level": 0, "reconnect.backoff.max.ms": 500}
+        self.stopping.clear()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            parts = [pool.submit(part) for part in [self.transform, self.consume] + [self.produce] * produces]
+            try:
+                yield
+            finally:
+                self.stopping.set()
+                for part in parts:
+                    part.result()
+
+    def progress(self):
+        goal = self.produced + 50
+        wait_until(lambda: len(self.read) > goal, 180)
+
+    def consumer(self, group, topic):
+        own = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": topic == "output"}
+        consumer = kafka.Consumer(self.common | own | {"session.timeout.ms": 120_000})
+        consumer.subscribe([topic])
+        return contextlib.closing(consumer)
+
+    def produce(self):
+        producer = kafka.Producer(self.common | {"enable.idempotence": True, "compression.type": "lz4"})
+        while not self.stopping.wait(0.02):
+            producer.produce("input", str(self.produced), str(self.produced), headers={"from": "test"})
+            self.produced += 1
+        assert producer.flush(60) == 0
+
+    def leave_transaction_open(self):
+        producer = kafka.Producer(self.common | {"transactional.id": "copy"})
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.produce("output", "-1")
+        assert producer.flush(60) == 0
+
+    def transform(self):
+        producer = kafka.Producer(self.common | {"transactional.id": "copy", "transaction.timeout.ms": 300_000})
+        producer.init_transactions()
+        with self.consumer("copy", "input") as consumer:
+            while not self.stopping.is_set():
+                batch = [one for one in consumer.consume(500, 0.2) if not one.error()]
+                # Every batch is aborted once.
+                commits = False
+                while batch and not self.attempt(producer, consumer, batch, commits):
+                    commits = True
+
+    @staticmethod
+    def attempt(producer, consumer, batch, commits):
+        producer.begin_transaction()
+        try:
+            for one in batch:
+                producer.produce("output", one.value(), one.key())
+            positions = consumer.position(consumer.assignment())
+            producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata())
+            producer.flush()
+            if commits:
+                producer.commit_transaction()
+                return True
+        except kafka.KafkaException as error:
+            if not error.args[0].txn_requires_abort():
+                raise
+        producer.abort_transaction()
+        return False
+
+    def consume(self):
+        with self.consumer("readers", "output") as consumer:
+            while not self.stopping.is_set():
+                self.read += [int(one.value()) for one in consumer.consume(500, 0.2) if not one.error()]
+
+
+class FromKafka(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        suite.install()
+
+    def setUp(self):
+        faulthandler.dump_traceback_later(180)
+        self.addCleanup(faulthandler.cancel_dump_traceback_later)
+
+    def leave(self, old):
+        with LocalCluster() as new:
+            files = {"old.properties": os.devnull}
+            steps = Procedure("Leave another Kafka", OLD=old.address, NEW=new.address, **files)
+            for topic in ("input", "output"):
+                do(old, f"topic create {topic} --partitions 3 --replication-factor 1")
+            applications = Applications()
+            with applications.running(old):
+                applications.progress()
+                steps.run(2)
+                applications.progress()
+                new.nodes[0].restart("kill")
+            # librdkafka can hang when its coordinator restarts (docs/CLIENTS.md), so the clients go down with Kafka.
+            applications.leave_transaction_open()
+            old.restart("kill")
+            with applications.running(old):
+                for node in new.nodes[1:]:
+                    applications.progress()
+                    node.restart("kill")
+                applications.progress()
+                steps.run(3)
+            steps.run(4)
+            for topic in ("input", "output"):
+                self.assertEqual(records(new, topic), records(old, topic))
+            with applications.running(new):
+                applications.progress()
+            with applications.running(new, produces=False):
+                wait_until(lambda: len(applications.read) >= applications.produced)
+            self.assertEqual(sorted(applications.read), list(range(applications.produced)))
+            self.assertEqual(len(records(new, "output")), applications.produced)
+            steps.run(6)
+
+    def test_kafka_4(self):
+        with suite.ApacheKafka(*SMALL) as old, Broker(*SMALL) as new:
+            self.leave(old)
+            do(old, "topic create jobs")
+            do(old, "config alter group workers --set share.auto.offset.reset=earliest")
+            do(old, "produce jobs", "done\n")
+            do(old, "consume jobs --group workers --share --max-messages 1")
+            do(old, "produce jobs", "open\n")
+            create(new, old, "--set topics.include=jobs")
+            do(new, "mirror promote m jobs --execute")
+            self.assertEqual(group_states(new), {"workers": "mirrored"})
+            self.assertEqual(do(new, "consume jobs --group workers --share --max-messages 1"), "open\n")
+
+    def test_kafka_2_with_zookeeper(self):
+        with ZooKeeper() as zookeeper, OldKafka(zookeeper, *SMALL) as old, Broker() as new:
+            self.leave(old)
+            # Without topic ids, only the comparison tells a new topic from the old one.
+            creation = "topic create t --partitions 1 --replication-factor 1"
+            do(old, creation)
+            do(old, "produce t", "a\nb\n")
+            create(new, old, "--set topics.include=t")
+            wait_for(new, "t", log_end=2)
+            new.stop()
+            do(old, "topic delete t")
+            wait_until(lambda: cli(old, *creation.split(), "--config=retention.ms=654321", check=False).returncode == 0)
+            do(old, "produce t", "x\ny\nz\n")
+            new.start()
+            wait_for(new, "t", state="stopped", reason="differs", log_end=2)
+            self.assertNotIn("654321", do(new, "config describe topic t"))

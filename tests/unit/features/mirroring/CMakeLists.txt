@@ -1,0 +1,1 @@
+ottla_tests(partition_copy_test.cc)
