@@ -2,7 +2,7 @@
 // MirroredOffsets: stores the offsets that a mirror has read at its source. Implemented by
 // features/groups.
 //
-// Invariant: they replace no client's commit, change no group with members, and move a share group
+// Invariant: they replace no client's commit, skip topics that members read, and move a share group
 // only forward.
 #pragma once
 

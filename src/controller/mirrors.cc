@@ -16,6 +16,7 @@
 #include "controller/trash.h"
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
+#include "metadata/promoted_names.h"
 #include "metadata/topic_guards.h"
 
 namespace ottla::controller {
@@ -179,6 +180,8 @@ private:
                     return fail(ErrorCode::policy_violation, "a new address needs the login again");
             }
             apply(entry_.resource(), *definition);
+            if (std::ranges::count(definition->removed, key::kFinished) > 0)
+                clear_deleted_topics(false);
         }
         if (login == nullptr) return {};
         clear(entry_.login_resource());
@@ -353,10 +356,18 @@ private:
         return target;
     }
 
-    Status note() {
+    void clear_deleted_topics(bool keeps_promoted) {
         for (const auto& [resource, topic] : entry_.topic_resources()) {
-            if (!image_.topic(topic)) clear(resource);
+            if (image_.topic(topic) ||
+                (keeps_promoted &&
+                 image_.config(kTopicType, resource).contains(metadata::kPromotedName)))
+                continue;
+            clear(resource);
         }
+    }
+
+    Status note() {
+        clear_deleted_topics(true);
         return each(&MirrorDecision::write_entry);
     }
 
@@ -380,6 +391,7 @@ private:
             if (target.index || !changed.insert(topic.name).second) continue;
             put(topic.name, key::kState, std::string(mirror_state_name(state)));
             if (state != MirrorState::promoted) continue;
+            put(entry_.resource(topic.id), metadata::kPromotedName, topic.name);
             for (const auto& [index, partition] : topic.partitions) raise_epoch(topic, index);
         }
         return state == MirrorState::promoted ? finish_promotion(changed) : Status();

@@ -2,10 +2,11 @@
 """`ottla mirror` between two nodes. The suite `mirroring` has the long cases, and Apache Kafka as the source."""
 
 import contextlib
+import subprocess
 import unittest
 
 from console_client import Console, Node
-from harness import cli, free_port
+from harness import OTTLA, cli, free_port
 from local_cluster import states, wait_until
 from messages import Connection
 from mirrors import create, do, failure, group_states, notes, partition, records, rows, wait_for
@@ -115,6 +116,59 @@ class Mirror(unittest.TestCase):
         wait_for(self.copy, "t", log_end=5, reason="missed 2 offset")
         wait_until(lambda: b"before they were copied" in cli(self.copy, "cluster", "health").stderr)
         self.assertEqual(records(self.copy, "t", "%v"), list("abc"))
+        self.assertIn(b"--accept-loss", cli(self.copy, "mirror", "promote", "m", "t").stderr)
+
+    def test_the_offsets_of_a_paused_topic_follow_up_to_its_end(self):
+        create(self.copy, self.source)
+        wait_for(self.copy, "t", log_end=3)
+        do(self.copy, "mirror pause m t")
+        do(self.source, "produce t", "d\n")
+        do(self.source, "consume t --group g --from-beginning --max-messages 4")
+        wait_until(lambda: group_states(self.copy) == {"g": "ahead"})
+        do(self.copy, "mirror failover m t --execute")
+        do(self.copy, "produce t", "new\n")
+        self.assertEqual(do(self.copy, "consume t --group g --from-beginning --max-messages 1"), "new\n")
+
+    def test_what_only_the_source_has_is_named(self):
+        for node in (self.source, self.copy):
+            do(node, "topic create both")
+        create(self.copy, self.source)
+        self.assertRegex(cli(self.copy, "mirror", "promote", "m", "--all-topics").stderr, b"would wait: topic .both")
+        do(self.copy, "mirror failover m --all-topics --execute")
+        do(self.source, "produce t", "late\n")
+        do(self.source, "topic create later")
+        do(self.source, "topic alter t --partitions 2")
+        wait_until(lambda: all(text in notes(self.copy) for text in ("both", "later", "partitions from 1 on")))
+        wait_for(self.copy, "t", reason="are not here")
+        self.assertIn(b"are not here", cli(self.copy, "mirror", "delete", "m").stderr)
+
+    def test_two_clusters_cannot_mirror_each_others_topic(self):
+        create(self.copy, self.source)
+        line = f"mirror create m --source PLAINTEXT://{self.copy.address} --adopt"
+        self.assertIn("still copies topic t", failure(self.source, line))
+        do(self.source, "produce t", "d\n")
+
+    def test_a_promoted_topic_that_is_deleted_is_not_copied_again(self):
+        create(self.copy, self.source)
+        do(self.copy, "mirror failover m t --execute")
+        do(self.copy, "topic delete t")
+        for later in ("u", "v"):
+            do(self.source, f"topic create {later}")
+            wait_for(self.copy, later)
+        self.assertEqual(partition(self.copy, "t"), {})
+        do(self.copy, "mirror alter m --set topics.include=.*")
+        wait_for(self.copy, "t", log_end=3)
+
+    def test_a_group_that_reads_another_topic_here_gets_its_offsets(self):
+        do(self.copy, "topic create other")
+        do(self.copy, "produce other", "x\n")
+        words = [OTTLA, "consume", "other", "--group", "g", "--from-beginning", "--bootstrap-server", self.copy.address]
+        member = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE))
+        self.addCleanup(member.kill)
+        member.stdout.readline()
+        do(self.source, "consume t --group g --from-beginning --max-messages 1")
+        create(self.copy, self.source)
+        wait_until(lambda: group_states(self.copy) == {"g": "mirrored"})
 
 
 class Schemas(unittest.TestCase):
@@ -137,6 +191,11 @@ class Schemas(unittest.TestCase):
 
     def test_schemas_come_with_their_topic(self):
         self.check_schemas("")
+        # The way back, with a schema that never arrived.
+        self.source.registry.register("stranded", avro(name="Stranded"))
+        self.assertIn("lacks: _schemas", failure(self.source, f"mirror create m --source {self.copy.address} --adopt"))
+        do(self.source, "topic delete _schemas")
+        wait_until(lambda: self.source.registry("GET /subjects") == ["a", "new", "z"])
 
     def test_schemas_are_imported_over_http(self):
         self.check_schemas(f"--set schema.registry.url={self.source.registry.url}")

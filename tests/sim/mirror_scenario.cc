@@ -23,6 +23,7 @@
 #include "client/producer.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_records.h"
+#include "protocol/describe_producers.h"
 #include "protocol/list_offsets.h"
 #include "tests/sim/mirror_sites.h"
 
@@ -372,9 +373,15 @@ private:
         CO_TRY_STATUS(co_await command(copy_, wanted));
         co_return Status();
     }
-    /// The destination's producer ids have been used at the source too.
+    /// The destination gives out the same producer ids as the source, so a copy must not know any.
     Task<Status> write_after_switch() {
         CO_TRY(const Offset end, co_await offset_of(copy_, "in", client::kLogEnd));
+        protocol::DescribeProducersRequest request;
+        request.topics.push_back({"in", {0}});
+        CO_TRY(client::Connection* const leader, co_await copy_.leader("in", 0, in(10s)));
+        CO_TRY(const auto known, co_await leader->call(std::move(request), in(10s)));
+        expect(known.topics.at(0).partitions.at(0).active_producers.empty(), 4,
+               "a promoted topic has sequences of the source's producers");
         for (int64_t i = 0; i < 10; ++i) {
             Producer producer(copy_, {});
             const Result<Offset> offset = co_await append(producer, "in", 30s);

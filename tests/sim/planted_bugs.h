@@ -133,7 +133,7 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     // A mirror ignores the source's list of aborted transactions.
     {"mirror-aborted-records", {"mirror"}, {"(mirror invariant 1)"}},
     // Mirrored batches keep the source's producer ids and sequences.
-    {"mirror-keeps-producers", {"mirror"}, {"(mirror invariant 4)"}},
+    {"mirror-keeps-producers", {"mirror"}, {"(mirror invariant 4)", "out of order sequence"}},
     // A mirror jumps over deleted records without a report.
     {"mirror-misses-silently", {"mirror"}, {"(mirror invariant 2)"}},
     // A mirror crosses compacted offsets however long it was behind.

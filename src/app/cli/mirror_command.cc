@@ -53,7 +53,8 @@ public:
                     cells.push_back(to_cell(row.find(column)));
             }
         }
-        print(render(rows, session.format));
+        if (command.verb != "alter" || !rows.rows.empty() || session.format == OutputFormat::json)
+            print(render(rows, session.format));
         if (const Json* const notes = report.find("notes")) {
             for (const Json& note : notes->items()) notice(note.value());
         }
@@ -91,7 +92,11 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     if (command.source.empty() && !file && changes.empty() && !command.adopts)
         return usage_error(
             "mirror alter requires --source, --source-config, --set, --unset or --adopt");
-    if (!command.source.empty()) TRY_STATUS(client::parse_bootstrap(command.source));
+    SessionOptions source;
+    if (!command.source.empty())
+        TRY_STATUS(source.set_bootstrap(std::exchange(command.source, {})));
+    for (const Endpoint& one : source.bootstrap)
+        command.source += (command.source.empty() ? "" : ",") + to_string(one);
     if (!file) return {};
     TRY(command.login, read_login(*file));
     return {};

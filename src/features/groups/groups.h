@@ -108,7 +108,7 @@ public:
                                Turn turn);
     /// OffsetFetchResponse::OffsetFetchResponseGroup
     void fetch(Ticket ticket, const OffsetsAsked& asked, Turn turn) const;
-    /// ErrorCode: non_empty_group if the group has members, or a client's commit was kept.
+    /// ErrorCode: non_empty_group if members read one of the topics, or a client's commit was kept.
     /// `adopted_at`, for each topic of the request: earlier commits count as mirrored.
     void commit_mirrored(Ticket ticket,
                          const protocol::OffsetCommitRequest& request,

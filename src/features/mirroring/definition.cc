@@ -52,7 +52,7 @@ Result<std::optional<coordinator::TopicPattern>> read_pattern(const Definition& 
 Result<int64_t> read_number(const Definition& definition, std::string_view name, int64_t min) {
     const auto number = whole_number<int64_t>(definition.text(name));
     if (number && *number >= min) return *number;
-    return bad_setting(name, fmt::format("must be a number of at least {}", min));
+    return bad_setting(name, fmt::format("must be a number without a unit, and at least {}", min));
 }
 
 Status check_texts(const Definition& definition) {

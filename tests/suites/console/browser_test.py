@@ -76,6 +76,23 @@ class BrowserTest(unittest.TestCase):
         self.assertEqual(self.page.evaluate('[window.injected, document.querySelector("b, img[src=x]")]'), [None, None])
 
 
+class Mirrors(BrowserTest):
+    def test_a_mirror_shows_its_partitions_groups_and_problems(self):
+        source, node = self.enterContext(Node()), self.enterContext(Node())
+        for target, topic in ((source, "orders"), (source, "both"), (node, "both")):
+            cli(target, "topic", "create", topic)
+        cli(source, "produce", "orders", stdin=b"x\n")
+        cli(source, "consume", "orders", "--group", MARKUP, "--from-beginning", "--max-messages", "1")
+        cli(node, "mirror", "create", "east", "--source", source.address)
+        for size in SIZES:
+            self.open(node, size=size)
+            self.go("mirrors")
+            self.see("east", "Mirroring")
+            self.go("mirrors", "east")
+            self.see("orders", MARKUP, "Mirrored", "a local topic has this name", source.address)
+            self.screenshot(f"mirror-{size}")
+
+
 class GroupTypes(BrowserTest):
     def test_share_groups_show_their_delivery_and_streams_groups_their_tasks(self):
         node = self.enterContext(Node(*SETTINGS, "group.streams.num.standby.replicas=1"))

@@ -12,6 +12,7 @@ import suite
 from harness import Broker, cli
 from librdkafka import kafka
 from local_cluster import LocalCluster, wait_until
+from messages import Connection
 from mirrors import Procedure, create, do, group_states, records, wait_for
 from old_kafka import OldKafka, ZooKeeper
 
@@ -142,17 +143,28 @@ class FromKafka(unittest.TestCase):
             steps.run(6)
 
     def test_kafka_4(self):
-        with suite.ApacheKafka(*SMALL) as old, Broker(*SMALL) as new:
+        with suite.ApacheKafka(*SMALL) as old:
             self.leave(old)
+
+    def test_a_share_group_continues_at_its_start_offset(self):
+        take_one = "consume jobs --group workers --share --max-messages 1"
+        with suite.ApacheKafka(*SMALL) as old, Broker(*SMALL) as new:
             do(old, "topic create jobs")
             do(old, "config alter group workers --set share.auto.offset.reset=earliest")
-            do(old, "produce jobs", "done\n")
-            do(old, "consume jobs --group workers --share --max-messages 1")
-            do(old, "produce jobs", "open\n")
-            create(new, old, "--set topics.include=jobs")
+            for offset in range(3):
+                do(old, "produce jobs", f"{offset}\n")
+                do(old, take_one)
+            do(old, "produce jobs", "3\n")
+            create(new, old)
             do(new, "mirror promote m jobs --execute")
             self.assertEqual(group_states(new), {"workers": "mirrored"})
-            self.assertEqual(do(new, "consume jobs --group workers --share --max-messages 1"), "open\n")
+            # Kafka reports a start offset that can lie before its last acknowledgements.
+            with contextlib.closing(Connection(old.port)) as connection:
+                request = {"groups": [{"group_id": "workers", "topics": None}]}
+                group = connection.succeed("DescribeShareGroupOffsets", 0, request)["groups"][0]
+            start = group["topics"][0]["partitions"][0]["start_offset"]
+            self.assertGreater(start, 0)
+            self.assertEqual(do(new, take_one), f"{start}\n")
 
     def test_kafka_2_with_zookeeper(self):
         with ZooKeeper() as zookeeper, OldKafka(zookeeper, *SMALL) as old, Broker() as new:

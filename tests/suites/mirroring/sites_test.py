@@ -2,6 +2,7 @@
 """Mirrors between Ottla clusters: the manual's procedures, mishaps at the source, slow links and many partitions."""
 
 import os
+import pathlib
 import re
 import shutil
 import tempfile
@@ -121,6 +122,27 @@ class Mishaps(unittest.TestCase):
 
 
 class Limits(unittest.TestCase):
+    def test_a_copy_can_begin_beyond_the_offsets_of_one_segment(self):
+        start = 5_000_000_000
+        with Broker() as source, LocalCluster() as copy:
+            do(source, "topic create t --partitions 2")
+            source.stop()
+            data = pathlib.Path(source.data)
+            for file in [*data.glob("t-*/0*"), *data.glob(".ottla-catalogue*")]:
+                file.unlink()
+            for folder in data.glob("t-*"):
+                (folder / f"{start:020}.log").touch()
+            source.start()
+            do(source, "produce t --partition 0", "a\n")
+            create(copy, source)
+            do(copy, "mirror promote m t --execute")
+            for node in copy.nodes:
+                node.restart("kill")
+                self.assertEqual(records(copy, "t", "%o"), [str(start)])
+            do(copy, "produce t --partition 1", "b\n")
+            self.assertEqual(records(copy, "t", "%o"), [str(start)] * 2)
+            self.assertEqual(tiered.offset(copy, "t", tiered.LOG_START), start)
+
     def test_a_batch_may_take_longer_than_every_timeout(self):
         source = Broker()
         with behind_link(source, delay=0.2, bytes_per_second=25_000) as link, source, Broker() as copy:

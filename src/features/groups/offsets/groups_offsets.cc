@@ -174,13 +174,18 @@ void Groups::commit_mirrored(Ticket ticket,
                              Turn step) {
     const std::string& group = request.group_id;
     const Committer nobody{group, request.member_id, request.group_instance_id, -1};
-    ErrorCode code = commit_rule(nobody, request.kMaxVersion).error == ErrorCode::none
-                         ? check_growth(request, step.moment.now)
-                         : ErrorCode::non_empty_group;
+    const ErrorCode rule = commit_rule(nobody, request.kMaxVersion).error;
+    const bool has_members = rule == ErrorCode::unknown_member_id;
+    ErrorCode code = rule == ErrorCode::none || has_members ? check_growth(request, step.moment.now)
+                                                            : ErrorCode::non_empty_group;
     if (code != ErrorCode::none) return step.effects.reply(ticket, code);
     Write write{.atomic = false};
     for (size_t i = 0; i < request.topics.size(); ++i) {
         const auto& topic = request.topics[i];
+        if (has_members && type_of(group).reads_topic(group, topic.name)) {
+            code = ErrorCode::non_empty_group;
+            continue;
+        }
         for (const auto& one : topic.partitions) {
             const CommittedOffset* old = offsets_.find(group, topic.name, one.partition_index);
             if (old != nullptr && old->is_of_other_topic(topic.topic_id)) old = nullptr;

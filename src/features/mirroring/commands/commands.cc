@@ -59,10 +59,11 @@ void note_losses(const MetadataImage& image,
                 .contains("compact"))
             compacted.insert(row.topic);
     }
-    report.note(
-        fmt::format("the lag is the last known one, up to {} s old. What has not arrived is given "
-                    "up, so a transaction can survive in part",
-                    seconds + 1));
+    const auto unknown = std::ranges::count(rows, -1, &PartitionRow::lag_seconds);
+    report.note(unknown > 0
+                    ? fmt::format("the lag of {} partition(s) is unknown", unknown)
+                    : fmt::format("the lag is the last known one, up to {} s old", seconds + 1));
+    report.note("what has not arrived is given up, so a transaction can survive in part");
     if (!compacted.empty())
         report.note(
             fmt::format("{} compacted topic(s), such as {}, may not have caught up, and then lack "
@@ -156,7 +157,7 @@ Task<Result<Buffer>> Commands::route(const Command& command, broker::ConsoleCall
     const BrokerId syncing = syncing_broker(destination_.image());
     if (call.name != kCommandCall && syncing != destination_.services().node.id) {
         call.name = kCommandCall;
-        if (command.verb == "promote") {
+        if (command.verb == "promote" || command.verb == "delete") {
             auto result = co_await web::forward_call(promotions_, syncing, call,
                                                      destination_.now() + command.timeout + 10s);
             if (!result && client::is_retriable(result.error().code))
@@ -220,6 +221,14 @@ Task<Status> Commands::run(const Command& command, Report& report) {
         co_return co_await pause_or_resume(mirror, command, report);
     if (verb != "delete")
         co_return fail(ErrorCode::invalid_request, "this broker does not know the command");
+    // This is the last chance to learn what only the source has.
+    const auto rows =
+        co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
+    for (const PartitionRow& row : rows) {
+        if (row.lag > 0)
+            report.note(fmt::format("{}-{}: {}", row.topic, row.index.value(), row.reason));
+    }
+    report.add_sync_state(sync_state(mirror.name), destination_.now());
     CO_TRY_STATUS(co_await destination_.change(mirror, Operation::remove, Items()));
     (void)co_await destination_.survey(mirror.name);
     report.add_deleted(mirror.name);
@@ -300,9 +309,9 @@ Task<Status> Commands::pause_or_resume(const Definition& mirror,
     const auto stopped = std::ranges::count(rows, "stopped", &PartitionRow::state);
     if (resumes && stopped > 0)
         report.set_obstacle(
-            fmt::format("{} partition(s) are still stopped: fail over, or delete the local topic "
-                        "to copy it again{}",
-                        stopped, command.accepts_loss ? "" : ", or add --accept-loss"));
+            fmt::format("{} partition(s) are still stopped, and may have the only copy of their "
+                        "records: see \"When a partition stops\" in the manual",
+                        stopped));
     co_return Status();
 }
 

@@ -27,7 +27,7 @@ void describe_copy(PartitionRow& row,
     if (row.state != "stopped" || row.source_end < 0)
         row.source_end = std::max(row.source_end, status->source_end.value());
     if (row.source_end >= 0) row.lag = std::max<int64_t>(row.source_end - row.log_end, 0);
-    row.lag_seconds = status->lag_seconds(now);
+    if (status->source_end != kNoOffset) row.lag_seconds = status->lag_seconds(now);
 }
 
 void describe_promoted(PartitionRow& row, const ConfigValues& entry) {

@@ -47,6 +47,10 @@ bool names_setting(const client::MirrorCommand& command, const std::string& name
     return command.set.contains(name) || std::ranges::count(command.unset, name) > 0;
 }
 
+bool reopens(const client::MirrorCommand& command) {
+    return names_setting(command, "topics.include") || command.adopts;
+}
+
 Status apply_changes(const client::MirrorCommand& command, ConfigValues& values) {
     const auto check_known = [](const std::string& name) -> Status {
         if (find_mirror_setting(name) != nullptr) return {};
@@ -67,7 +71,7 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
                                         in_quotes(name)));
     }
     if (!command.source.empty()) values[key::kSource] = command.source;
-    if (names_setting(command, "topics.include") || command.adopts) values.erase(key::kFinished);
+    if (reopens(command)) values.erase(key::kFinished);
     if (names_setting(command, key::kRegistryUrl)) values.erase(key::kSchemasFinal);
     return {};
 }
@@ -199,6 +203,7 @@ Task<Status> Setup::check_source() {
     CO_TRY_STATUS(co_await check_acls());
     CO_TRY_STATUS(co_await check_schemas());
     if (command_.adopts) CO_TRY_STATUS(co_await choose_adopted());
+    CO_TRY_STATUS(co_await check_no_circle());
     if (command_.verb == "create")
         report_.note(
             fmt::format("not copied: {}users and passwords, quotas, the settings of brokers and "
@@ -266,7 +271,7 @@ Task<Status> Setup::check_fetches() {
 }
 
 Task<Status> Setup::check_topics() {
-    CO_TRY(fresh_, co_await topics_.find_new(cluster_));
+    CO_TRY(fresh_, co_await topics_.find_new(cluster_, reopens(command_)));
     std::set<std::string> forbidden;
     for (const NewTopic& one : fresh_) {
         if (!one.status && one.status.error().code == ErrorCode::topic_authorization_failed)
@@ -365,8 +370,34 @@ Task<Status> Setup::choose_adopted() {
             co_return rejected(fmt::format(
                 "{}-{} has an open transaction: stop its producer and wait, or see `ottla txn`",
                 local->name, first->first.index.value()));
-        one.status = metadata::check_not_mirrored(destination_.image(), local->name, "be adopted");
-        (one.status ? adopted_ : fresh_).push_back(std::move(one));
+        CO_TRY_STATUS(
+            metadata::check_not_mirrored(destination_.image(), local->name, "be adopted"));
+        one.status = {};
+        adopted_.push_back(std::move(one));
+    }
+    co_return Status();
+}
+
+/// Both sides would be read-only.
+Task<Status> Setup::check_no_circle() {
+    constexpr size_t kTopicsPerRequest = 100;
+    for (size_t at = 0; at < adopted_.size(); at += kTopicsPerRequest) {
+        std::vector<std::string> names;
+        for (size_t i = at; i < std::min(at + kTopicsPerRequest, adopted_.size()); ++i)
+            names.push_back(adopted_[i].item.name);
+        CO_TRY(const auto configs, co_await source_.configs(names));
+        for (const auto& [name, config] : configs) {
+            if (!config)
+                co_return rejected(fmt::format("topic {}: {}", name, config.error().detail));
+            ConfigValues values;
+            for (const auto& entry : *config) values[entry.name] = entry.value.value_or("");
+            const MirroredTopic theirs(values);
+            if (theirs.is_read_only() && destination_.image().topic(theirs.source_id))
+                co_return rejected(
+                    fmt::format("the source still copies topic {} from this cluster: promote its "
+                                "mirror {} first",
+                                name, in_quotes(theirs.mirror)));
+        }
     }
     co_return Status();
 }
@@ -386,8 +417,7 @@ Task<Status> Setup::store() {
         for (const char* const address : {key::kSource, key::kRegistryUrl}) {
             if (has_login) definition.values[address] = mirror_.text(address);
         }
-        if (names_setting(command_, "topics.include") || command_.adopts)
-            definition.removed.emplace_back(key::kFinished);
+        if (reopens(command_)) definition.removed.emplace_back(key::kFinished);
         if (names_setting(command_, key::kRegistryUrl))
             definition.removed.emplace_back(key::kSchemasFinal);
     }
@@ -421,6 +451,8 @@ Task<Status> Setup::adopt(Background& background) {
                 if (survey.contains(key) && survey.at(key).is_stopped)
                     one.status =
                         rejected(fmt::format("partition {}: {}", index, survey.at(key).reason));
+                if (index >= std::ssize(cluster_.find(topic->name)->partitions))
+                    one.status = rejected(fmt::format("the source has no partition {}", index));
                 if (!is_confirmed(survey, key, began))
                     (one.status ? unknown : stopped).insert(topic->name);
             }
@@ -429,7 +461,8 @@ Task<Status> Setup::adopt(Background& background) {
     if (!stopped.empty())
         co_return rejected(
             fmt::format("these topics may have records that the source lacks: {}. Save those "
-                        "records and delete the local topics, which are then copied whole",
+                        "records and delete the local topics, which are then copied whole. If this "
+                        "side is the right one, `ottla mirror failover` makes them writable again",
                         some_of(stopped)));
     if (!unknown.empty())
         co_return rejected(fmt::format(
@@ -448,7 +481,8 @@ void Setup::report_topics() {
     };
     for (const NewTopic& one : fresh_)
         add(one, "new", one.item.values.contains(MirrorChange::kTopicId) ? "conflict" : "failed");
-    for (const NewTopic& one : adopted_) add(one, "adopted", "stopped");
+    for (const NewTopic& one : adopted_)
+        add(one, command_.executes ? "adopted" : "not compared", "stopped");
     std::ranges::sort(rows, {}, &TopicRow::topic);
     report_.add_topics(rows);
 }

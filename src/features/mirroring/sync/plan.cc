@@ -145,11 +145,20 @@ Progress progress_of(const MetadataImage& image,
     return progress;
 }
 
-std::vector<broker::MirroredGroup> plan_offsets(OffsetReading reading, const Survey& survey) {
+std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
+                                                OffsetReading reading,
+                                                const Survey& survey) {
+    const auto is_same_log = [&](const PartitionKey& key) {
+        if (is_confirmed(survey, key, reading.at)) return true;
+        const metadata::TopicPtr topic = image.topic(key.topic_id);
+        if (!topic || !survey.contains(key)) return false;
+        const MirroredTopic mirrored(image, topic->name);
+        return mirrored.state == MirrorState::paused && !mirrored.source_id.is_zero() &&
+               !survey.at(key).is_stopped && reading.ends.at(key) >= survey.at(key).high_watermark;
+    };
     for (broker::MirroredGroup& group : reading.groups) {
         std::erase_if(group.offsets, [&](const auto& one) {
-            return !reading.ends.contains(one.partition) ||
-                   !is_confirmed(survey, one.partition, reading.at);
+            return !reading.ends.contains(one.partition) || !is_same_log(one.partition);
         });
         for (broker::MirroredOffset& one : group.offsets)
             one.offset = std::min(one.offset, survey.at(one.partition).high_watermark);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The decisions of a mirror's periodic work: which topics, settings, offsets and ACLs to copy.
 //
-// Invariants: an offset is copied only after the source's log was seen to continue the local one, and
-// never beyond the local high watermark. Only the mirror's own ACLs are removed.
+// Invariants: an offset is copied only after the source's log was seen to continue the local one, or
+// for a paused topic to have its id, and never beyond the local high watermark.
+// Only the mirror's own ACLs are removed.
 // pure
 #pragma once
 
@@ -73,7 +74,9 @@ Progress progress_of(const MetadataImage& image,
                      const Survey& survey);
 
 /// Without the offsets that cannot be copied now, and without groups that have no others.
-std::vector<broker::MirroredGroup> plan_offsets(OffsetReading reading, const Survey& survey);
+std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
+                                                OffsetReading reading,
+                                                const Survey& survey);
 
 struct AclStep {
     controller::MirrorChange::Operation operation;

@@ -12,7 +12,6 @@
 #include "metadata/extensions.h"
 #include "ottla/log.h"
 #include "ottla/workers.h"
-#include "security/crypto.h"
 
 namespace ottla::mirroring {
 namespace {
@@ -42,17 +41,34 @@ void keep_only(const Topics& topics, OffsetReading& reading) {
                       [&ids](const auto& one) { return !ids.contains(one.partition.topic_id); });
         std::ranges::sort(group.offsets, {}, &broker::MirroredOffset::partition);
     }
+    std::erase_if(reading.groups, [](const auto& group) { return group.offsets.empty(); });
 }
 
-std::string fingerprint_of(const OffsetReading& reading) {
-    std::string text;
-    for (const auto& [key, end] : reading.ends) text += fmt::format("{} ", end.value());
-    for (const broker::MirroredGroup& group : reading.groups) {
-        for (const broker::MirroredOffset& one : group.offsets)
-            text += fmt::format("{},", one.offset.value());
+/// Names a partition or group that differs; empty if none does.
+std::string what_moved(const MetadataImage& image,
+                       const OffsetReading& before,
+                       const OffsetReading& now) {
+    if (before.ends.size() != now.ends.size() || before.groups.size() != now.groups.size())
+        return "the topics and groups";
+    for (const auto& [key, end] : now.ends) {
+        if (before.ends.contains(key) && before.ends.at(key) == end) continue;
+        const metadata::TopicPtr topic = image.topic(key.topic_id);
+        return fmt::format("the records of {}-{}", topic ? topic->name : "", key.index.value());
     }
-    return security::digest(security::Hash::sha256, text);
+    const auto position = [](const broker::MirroredOffset& one) {
+        return std::pair(one.partition, one.offset);
+    };
+    for (size_t i = 0; i < now.groups.size(); ++i) {
+        if (!std::ranges::equal(before.groups[i].offsets, now.groups[i].offsets, {}, position,
+                                position))
+            return "the offsets of group " + in_quotes(now.groups[i].id);
+    }
+    return {};
 }
+
+std::string topic_subject(std::string_view topic) { return "topic " + in_quotes(topic, 250); }
+
+bool is_topic_subject(std::string_view subject) { return subject.starts_with("topic "); }
 
 Status check_stable(const SourceGroups& source, const Topics& topics) {
     TRY_STATUS(about("group offsets", source.status));
@@ -120,8 +136,7 @@ void Syncer::set_problem(const std::string& subject, const Status& status) {
     const std::string text = printable(status.error().detail, 500);
     if (state_.problems.insert_or_assign(subject, text).second)
         destination_.services().log.write(
-            LogLevel::warning,
-            fmt::format("mirror {}: {}: {}; will retry", mirror_.name, subject, text));
+            LogLevel::warning, fmt::format("mirror {}: {}: {}", mirror_.name, subject, text));
 }
 
 Task<> Syncer::run() {
@@ -162,7 +177,9 @@ Task<> Syncer::import_schemas() {
 Task<> Syncer::round() {
     const bool is_finished = mirror_.values.contains(key::kFinished);
     if (is_finished) {
-        std::erase_if(state_.problems, [](const auto& one) { return one.first != "schemas"; });
+        std::erase_if(state_.problems, [](const auto& one) {
+            return one.first != "schemas" && !is_topic_subject(one.first);
+        });
         topics_.forget_changes({});
     } else {
         survey_ = co_await destination_.survey(mirror_.name);
@@ -184,7 +201,7 @@ Task<> Syncer::round() {
     }
     topics_.forget_changes(snapshot->cluster);
     const Status settings = co_await topics_.read_settings(topics_.next_topics(snapshot->cluster));
-    set_problem("topic settings", settings);
+    set_problem("settings", settings);
     const Status acls = co_await copy_acls(snapshot->cluster);
     set_problem("ACLs", acls);
 }
@@ -217,14 +234,23 @@ Task<Status> Syncer::add_topics(Snapshot& snapshot) {
     std::set<std::string> failed;
     for (const NewTopic& one : fresh) {
         if (one.status) continue;
-        const std::string& subject = *failed.insert("topic " + in_quotes(one.item.name, 250)).first;
+        const std::string& subject = *failed.insert(topic_subject(one.item.name)).first;
         set_problem(subject, one.status);
-        if (one.status.error().code != ErrorCode::topic_already_exists)
-            snapshot.topics = about(subject, one.status);
+        const bool is_conflict = one.status.error().code == ErrorCode::topic_already_exists;
+        (is_conflict ? snapshot.conflicts : snapshot.topics) = about(subject, one.status);
     }
-    const std::string prefix = "topic " + in_quotes("").substr(0, 1);
+    for (const metadata::TopicPtr& topic :
+         MirrorEntry(destination_.image(), mirror_.name).topics()) {
+        const SourceTopic* const theirs = snapshot.cluster.find(topic->name);
+        if (theirs == nullptr || theirs->partitions.size() <= topic->partitions.size() ||
+            MirroredTopic(destination_.image(), topic->name).is_read_only())
+            continue;
+        set_problem(*failed.insert(topic_subject(topic->name)).first,
+                    obstacle(fmt::format("only the source has the partitions from {} on",
+                                         topic->partitions.size())));
+    }
     std::erase_if(state_.problems, [&](const auto& one) {
-        return one.first.starts_with(prefix) && !failed.contains(one.first);
+        return is_topic_subject(one.first) && !failed.contains(one.first);
     });
     co_return Status();
 }
@@ -296,7 +322,8 @@ Task<> Syncer::settle() {
 
 Task<Status> Syncer::commit(OffsetReading reading, bool is_ahead) {
     const Instant read_at = reading.at;
-    std::vector<broker::MirroredGroup> groups = plan_offsets(std::move(reading), survey_);
+    std::vector<broker::MirroredGroup> groups =
+        plan_offsets(destination_.image(), std::move(reading), survey_);
     const auto was_ahead = [](const auto& one) { return one.second.state == "ahead"; };
     if (is_ahead && !groups.empty() && std::ranges::none_of(state_.groups, was_ahead))
         destination_.services().log.write(
@@ -384,10 +411,11 @@ Task<Status> Syncer::attempt(Promotion& promotion) {
 }
 
 Task<Status> Syncer::prepare(const client::MirrorCommand& command, Topics& topics) {
-    constexpr size_t kMaxStandstills = 64;
+    constexpr size_t kMaxStandstills = 16;
     const Instant began = destination_.now();
     CO_TRY(Snapshot snapshot, co_await read_source(true, true));
     if (command.all_topics) CO_TRY_STATUS(snapshot.topics);
+    if (command.all_topics) CO_TRY_STATUS(snapshot.conflicts);
     CO_TRY(topics, named_topics(destination_.image(), command));
     std::erase_if(topics, [this](const auto& topic) {
         return !MirroredTopic(destination_.image(), topic->name).is_read_only();
@@ -401,15 +429,16 @@ Task<Status> Syncer::prepare(const client::MirrorCommand& command, Topics& topic
     keep_only(topics, snapshot.reading);
     if (standstills_.size() == kMaxStandstills) standstills_.clear();
     Standstill& standstill = standstills_[command.topics];
-    if (std::string now = fingerprint_of(snapshot.reading); now != standstill.fingerprint)
-        standstill = {std::move(now), destination_.now()};
+    if (std::string moved = what_moved(destination_.image(), standstill.reading, snapshot.reading);
+        !moved.empty())
+        standstill = {snapshot.reading, std::move(moved), destination_.now()};
     CO_TRY_STATUS(caught_up);
     CO_TRY_STATUS(check_stable(snapshot.groups, topics));
     if (!command.executes) co_return Status();
     if (began - standstill.since < kStandstill)
         co_return obstacle(
-            "the source's records and group offsets have not stood still for 5 s: stop its "
-            "producers and consumers");
+            standstill.moved +
+            " at the source have not stood still for 5 s: stop its producers and consumers");
     // The same offsets were read then.
     snapshot.reading.at = began + -kStandstill;
     for (const auto& [key, end] : snapshot.reading.ends) {
@@ -433,6 +462,10 @@ Status Syncer::check_caught_up(const Snapshot& snapshot, const Topics& topics) c
             const auto end = snapshot.reading.ends.find({topic->id, index});
             if (status == survey_.end()) return because("its leader here does not respond");
             if (!status->second.reason.empty()) return because(status->second.reason);
+            if (status->second.missed > 0)
+                return because(
+                    "the source deleted records before they were copied: confirm that with `ottla "
+                    "mirror resume --accept-loss`");
             if (end == snapshot.reading.ends.end() || end->second == kNoOffset)
                 return because("the source does not report its end");
             if (end->second != status->second.high_watermark)

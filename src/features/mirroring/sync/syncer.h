@@ -60,7 +60,9 @@ private:
     struct Promotion;
     /// Since when the source has had the same ends and offsets.
     struct Standstill {
-        std::string fingerprint;
+        OffsetReading reading;
+        /// What moved last.
+        std::string moved;
         Instant since;
     };
     struct Snapshot {
@@ -69,6 +71,8 @@ private:
         OffsetReading reading;
         /// An error if a topic or partition of the source could not be created here.
         Status topics;
+        /// An error if a local topic has the name of one that should be copied.
+        Status conflicts;
     };
 
     Task<> run();

@@ -11,6 +11,7 @@
 #include "base/uuid.h"
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
+#include "metadata/promoted_names.h"
 #include "ottla/log.h"
 
 namespace ottla::mirroring {
@@ -79,21 +80,29 @@ Task<bool> TopicSync::has_no_schemas() {
     co_return response.status == 200 && response.body == "[]";
 }
 
-Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cluster) {
+Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cluster,
+                                                        bool reopens) {
     std::vector<NewTopic> found;
-    if (mirror_.values.contains(key::kFinished)) co_return found;
+    std::set<std::string> promoted;
+    if (!reopens)
+        promoted = metadata::deleted_promoted_names(
+            destination_.image(), MirrorEntry(destination_.image(), mirror_.name));
     std::vector<std::string> names;
     TimeSlice slice(destination_.runtime());
     for (const auto& [name, topic] : cluster.topics) {
         if (slice.is_over()) co_await slice.yield();
         if (MirroredTopic(destination_.image(), name).mirror == mirror_.name ||
+            promoted.contains(name) ||
             !is_selected(mirror_, destination_.services().metadata.settings(), name, topic))
             continue;
         NewTopic fresh{{name,
                         {{MirrorChange::kPartitions, std::to_string(topic.partitions.size())},
                          {key::kSourceTopicId, topic.id.is_zero() ? "" : to_string(topic.id)}}},
                        controller::check_topic_characters(name)};
-        if (const metadata::TopicPtr local = destination_.image().topic(name)) {
+        if (mirror_.values.contains(key::kFinished)) {
+            fresh.status = fail(ErrorCode::policy_violation,
+                                "the source has it, but it was not copied before the switch");
+        } else if (const metadata::TopicPtr local = destination_.image().topic(name)) {
             fresh.item.values[MirrorChange::kTopicId] = to_string(local->id);
             bool is_replaced = false;
             if (name == metadata::kSchemasTopic) is_replaced = co_await has_no_schemas();
@@ -283,7 +292,10 @@ Task<Status> TopicSync::store_progress(const Survey& survey) {
             time - number_in(entry.of(topic->id), key::kCompleteAt).value_or(0) > step)
             items.push_back({to_string(topic->id), {{key::kCompleteAt, std::to_string(time)}}});
     }
-    const auto is_deleted = [&image](const auto& one) { return !image.topic(one.second); };
+    const auto is_deleted = [&image](const auto& one) {
+        return !image.topic(one.second) && !image.config(metadata::ResourceType::topic, one.first)
+                                                .contains(metadata::kPromotedName);
+    };
     if (!items.empty() || std::ranges::any_of(entry.topic_resources(), is_deleted))
         CO_TRY_STATUS(co_await destination_.change(mirror_, Operation::note, std::move(items)));
     co_return Status();

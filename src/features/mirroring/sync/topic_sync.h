@@ -33,8 +33,9 @@ public:
               broker::SchemaRegistry& registry)
         : destination_(destination), source_(source), mirror_(mirror), registry_(registry) {}
 
-    /// Changes nothing.
-    Task<Result<std::vector<NewTopic>>> find_new(const SourceMetadata& cluster);
+    /// Changes nothing. Unless it `reopens` them, names that were promoted are left out.
+    Task<Result<std::vector<NewTopic>>> find_new(const SourceMetadata& cluster,
+                                                 bool reopens = false);
     /// Creates those without an error, and sets the errors of those that fail.
     Task<Status> create(std::vector<NewTopic>& topics);
     Task<Status> add_partitions(const SourceMetadata& cluster, const Survey& survey);
