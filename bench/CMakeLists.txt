@@ -15,6 +15,8 @@ target_link_libraries(ottla_load PRIVATE ottla_app ottla_app_commands ottla_app_
 ottla_executable(ottla_io_bench io.cc)
 ottla_link_all(ottla_io_bench)
 
-foreach(program ottla_bench ottla_io_bench ottla_load)
+ottla_executable(ottla_volume volume/device.cc)
+
+foreach(program ottla_bench ottla_io_bench ottla_load ottla_volume)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endforeach()

@@ -109,6 +109,7 @@ Task<Status> consume(Bench& bench, client::Connection& connection) {
     for (size_t sent = 0; bench.goes_on(connection); ++sent) {
         if (bench.load.once && std::ranges::equal(offsets, ends, std::ranges::greater_equal()))
             break;
+        if (bench.load.records > 0 && bench.score.records >= bench.load.records) break;
         const Instant began = runtime.now();
         auto calling = connection.call_version(consumer_request(bench.load, offsets, sent), 12,
                                                began + kBacklogTimeout);

@@ -21,6 +21,7 @@ constexpr std::string_view kUsage =
     "[--connections N]"
     " [--in-flight N] [--rate N] [--warmup N] [--seconds N] [--patience N] [--acks -1|0|1]"
     " [--fetch-bytes N] [--once] [--behind RECORDS] [--records N] [--keys N] [--client-id ID]"
+    " [--pace N] [--spread] [--announce]"
     " [--idempotent] [--replicas 1,2,3] [--config KEY=VALUE]... [--pid PID]... [--output "
     "table|json]";
 
@@ -119,6 +120,9 @@ Result<Load> read_arguments(app::Arguments& arguments) {
     TRY_STATUS(take("--acks", -1, load.acks));
     TRY_STATUS(read_pids(arguments, load));
     TRY_STATUS(read_replicas(arguments, load));
+    TRY_STATUS(take("--pace", 1, load.pace));
+    load.spreads = arguments.flag("--spread");
+    load.announces = arguments.flag("--announce");
     load.idempotent = arguments.flag("--idempotent");
     load.once = arguments.flag("--once") || load.mode == "fill";
     if (load.mode == "fill" && (load.records == 0 || load.request_partitions != 1)) {

@@ -27,11 +27,15 @@ struct Load {
     int64_t warmup = 0;  ///< seconds that are not counted
     int64_t seconds = 10;
     int64_t rate = 1000;  ///< requests a second of `latency`
+    int64_t pace = 0;     ///< requests a second of `produce`; 0: as many as it can
+    bool spreads =
+        false;  ///< the loops of `produce` take the partitions in turn, not each its own next one
+    bool announces = false;  ///< a space is printed when the warm-up ends
     int64_t patience = 60;
     int64_t fetch_bytes = int64_t{1024} * 1024;  ///< of a partition in one answer
     bool once = false;   ///< a loop of `fetch` ends where its partition does, the run with the last
     int64_t behind = 0;  ///< records that `fetch` stays behind the log end; 0: from the beginning
-    int64_t records = 0;  ///< that `fill` writes
+    int64_t records = 0;  ///< that `fill` writes, or after which `consume` ends
     int64_t keys = 0;     ///< that `fill` goes through in a cycle; 0: records have no key
     int16_t acks = -1;
     bool idempotent = false;    ///< each loop of `produce` is a producer with sequences

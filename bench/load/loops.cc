@@ -163,13 +163,17 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
     // Each producer keeps to some partitions, or every partition would know all of them.
     int64_t stride = load.request_partitions;
     Sequences sequences;
+    const int64_t loops = load.connections * load.in_flight;
+    if (load.idempotent || load.spreads) stride *= loops;
     if (load.idempotent) {
-        stride *= load.connections * load.in_flight;
         const Status opened =
             co_await sequences.open(connection, load.partitions, runtime.now() + kAnswerLimit);
         if (!opened) co_return app::complain(opened.error());
     }
-    while (bench.goes_on(connection)) {
+    const Duration spacing{load.pace == 0 ? 0 : 1'000'000'000 / load.pace};
+    Instant due = runtime.now() + spacing * (first_partition / load.request_partitions);
+    for (; bench.goes_on(connection); due = due + spacing * loops) {
+        if (due > runtime.now()) (void)co_await runtime.sleep_until(due);
         protocol::ProduceRequest request;
         request.acks = load.acks;
         request.timeout_ms = 30'000;
@@ -266,6 +270,10 @@ Task<int> referee(Bench& bench) {
     Runtime& runtime = bench.ports.runtime;
     (void)co_await runtime.sleep_for(std::chrono::seconds(bench.load.warmup));
     bench.score = {};
+    if (bench.load.announces) {
+        app::print(" ");
+        std::fflush(stdout);
+    }
     const double cpu_before = cpu_seconds(bench.load.pids);
     const Instant began = runtime.now();
     while (runtime.now() < bench.until && !bench.is_read()) {
