@@ -55,6 +55,15 @@ IoQueue::IoQueue(std::string name,
     for (size_t i = 0; i < threads; ++i) add_thread();
 }
 
+bool IoQueue::needs_thread() const {
+    // No job computes for so long, so it waits for the device.
+    constexpr std::chrono::microseconds kSlowJob{800};
+    if (unfinished_ < threads_.size()) return false;
+    if (threads_.size() < max_threads_) return true;
+    if (threads_.size() >= max_slow_threads_ || running_ < threads_.size()) return false;
+    return job_time_ >= kSlowJob || std::chrono::steady_clock::now() - last_start_ >= 4 * kSlowJob;
+}
+
 void IoQueue::add_thread() {
     const auto now = std::chrono::steady_clock::now();
     if (now < next_attempt_) return;
@@ -87,7 +96,7 @@ void IoQueue::push(std::unique_ptr<IoJob> job) {
     job->queue_ = this;
     {
         const std::lock_guard lock(mutex_);
-        if (unfinished_ >= threads_.size() && threads_.size() < max_threads_) add_thread();
+        if (needs_thread()) add_thread();
         job->taken_ = threads_.empty();
         if (!job->taken_) {
             ++unfinished_;
@@ -119,10 +128,14 @@ void IoQueue::work() {
         if (waiting_.empty()) return;
         IoJob& job = waiting_.pop_front();
         job.taken_ = true;
+        ++running_;
+        const auto began = last_start_ = std::chrono::steady_clock::now();
         lock.unlock();
         job.perform(scratch);
         // First, so that the job that follows from this one starts no further thread.
         lock.lock();
+        job_time_ += (std::chrono::steady_clock::now() - began - job_time_) / 8;
+        --running_;
         --unfinished_;
         lock.unlock();
         job.home_.deliver(job);
@@ -132,8 +145,8 @@ void IoQueue::work() {
 }
 
 IoQueue& IoThreads::journal(ShardIndex shard) {
-    // A group has at most nine writes, so several hung disks leave threads for the others.
-    constexpr size_t kMaxThreads = 64;
+    // A group has fewer than 50 writes at a time, so several hung disks leave threads for the others.
+    constexpr size_t kMaxThreads = 192;
     const std::lock_guard lock(mutex_);
     auto& queue = journals_[shard];
     if (!queue) {

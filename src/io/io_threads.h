@@ -4,9 +4,10 @@
 //   IoJob      one blocking call: performed on an I/O thread, brought home to the shard that asked
 //   IoQueue    jobs in order and the threads that take them
 //   IoHome     a shard's inbox of finished jobs: one message however many finished
-//   IoThreads  the queues of a process: bulk (two threads: flushes, names), reads (two: of everything but
-//              journals), sends (two: large writes to sockets), the metadata log (one), and for each shard
-//              those that commit its journal groups. All are started as they are needed
+//   IoThreads  the queues of a process: flushes, bulk (names, syncs), reads (of everything but journals), sends
+//              (large writes to sockets), the metadata log, and for each shard those that commit its journal
+//              groups. All are started as they are needed. The first three have two threads, and more on a device
+//              that keeps those waiting
 //
 // A journal's threads do nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
@@ -37,7 +38,7 @@ class IoQueue;
 
 /// Aligned memory of one I/O thread, for what lies anywhere: made when first wanted, then kept, so
 /// that it stays in the cache of the core. All staging memory of a process is this, once for each of
-/// the bulk threads: it grows neither with logs nor with shards.
+/// the flush threads: it grows neither with logs nor with shards.
 class IoScratch {
 public:
     static constexpr size_t kBytes = size_t{1} << 20U;
@@ -89,6 +90,8 @@ public:
             IoQueue* fallback = nullptr,
             ThreadPriority first = ThreadPriority::service);
     ~IoQueue();
+    /// Beyond `max_threads` it starts up to `threads` in all, but only while its jobs are slow.
+    void deepen_to(size_t threads) { max_slow_threads_ = threads; }
     /// Starts the first thread if there is none. For jobs that must not run on a shard.
     [[nodiscard]] bool ensure_thread();
     /// The queue owns the job until it comes home.
@@ -97,6 +100,7 @@ public:
     std::unique_ptr<IoJob> take_back(IoJob& job);
 
 private:
+    [[nodiscard]] bool needs_thread() const;
     void add_thread();
     void work();
 
@@ -107,6 +111,11 @@ private:
     const ThreadPriority first_priority_;
     /// No thread is requested before then, because one was refused.
     std::chrono::steady_clock::time_point next_attempt_;
+    size_t max_slow_threads_ = 0;
+    /// A moving average.
+    std::chrono::steady_clock::duration job_time_{};
+    std::chrono::steady_clock::time_point last_start_;
+    size_t running_ = 0;
     size_t unfinished_ = 0;  // jobs
     std::mutex mutex_;
     std::condition_variable not_empty_;
@@ -119,11 +128,16 @@ class IoThreads {
 public:
     IoThreads()
         : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2, nullptr, ThreadPriority::essential),
+          flushes_("ottla-flushes", ThreadKind::bulk, 0, 2, &bulk_),
           reads_("ottla-reads", ThreadKind::bulk, 0, 2, &bulk_),
           sends_("ottla-sends", ThreadKind::bulk, 0, 2),
           metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_, ThreadPriority::essential) {
+        bulk_.deepen_to(32);
+        flushes_.deepen_to(8);
+        reads_.deepen_to(16);
     }
     IoQueue& bulk() { return bulk_; }
+    IoQueue& flushes() { return flushes_; }
     IoQueue& reads() { return reads_; }
     IoQueue& sends() { return sends_; }
     IoQueue& metadata() { return metadata_; }
@@ -134,6 +148,7 @@ public:
 private:
     CommitPriority priority_;
     IoQueue bulk_;
+    IoQueue flushes_;
     IoQueue reads_;
     IoQueue sends_;
     IoQueue metadata_;

@@ -26,11 +26,7 @@ constexpr size_t kZeroChunk = 256 * 1024;
 constexpr size_t kLeastPastCache = 64 * 1024;
 /// What one call copies: it is in the way of whoever wakes up on its core meanwhile.
 constexpr size_t kCopyStep = 256 * 1024;
-/// What one call reads from the disk while producers write: a commit has to wait for two of them. At 1.2 GB/s
-/// that is p50 0.7 ms with 256 KiB, and 10 ms with 1 MiB, for 0.06 CPU-s/GB.
-constexpr size_t kDiskStep = 288 * 1024;  // A mebibyte and what ColdRead adds take four.
-
-/// A staged write that has to copy more does so on its thread, through the thread's own memory.
+/// A flush that has to copy more does so through its thread's own memory. Commits have too many threads for that.
 constexpr size_t kMaxCopiedBytes = 96UZ * 1024;
 
 class CloseJob final : public IoJob {
@@ -48,7 +44,8 @@ bool is_multiple(uint64_t value) { return value % kDirectAlignment == 0; }
 off_t to_off(uint64_t position) { return static_cast<off_t>(position); }
 
 std::optional<Chain> without_staging(const FileOp& op) {
-    return op.staged ? align_to_blocks(op.bytes, kMaxCopiedBytes) : op.bytes;
+    return op.staged ? align_to_blocks(op.bytes, op.then_sync ? SIZE_MAX : kMaxCopiedBytes)
+                     : op.bytes;
 }
 
 }  // namespace
@@ -101,13 +98,13 @@ public:
         for (const Buffer& piece : bytes_.pieces()) {
             vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
         }
-        file.queues_.priority.begin_commit(op.length, std::chrono::steady_clock::now());
+        file.queues_.priority.begin_commit(op.length, began_);
         file.queues_.ring->add(file.descriptor_, op.position, vectors_, *this);
     }
 
     void completed(int32_t result) override {
         const std::unique_ptr<RingWrite> self(this);
-        file_.queues_.priority.end_commit();
+        file_.queues_.priority.end_commit(began_, std::chrono::steady_clock::now());
         const bool is_whole = std::cmp_equal(result, op_.length);
         // A thread repeats what was refused or cut short, and finds out why. Any other error may be
         // that of the sync, which is never repeated.
@@ -129,6 +126,7 @@ private:
     PosixFile& file_;
     FileOp& op_;
     const Chain bytes_;
+    const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
     std::vector<iovec> vectors_;
 };
 
@@ -154,6 +152,7 @@ bool PosixFile::start_on_ring(FileOp& op) {
 }
 
 IoQueue& PosixFile::queue_of(const FileOp& op) const {
+    if (op.kind == FileOp::Kind::write) return queues_.writing;
     return op.kind == FileOp::Kind::read ? queues_.reading : queues_.lane;
 }
 
@@ -187,11 +186,12 @@ Status PosixFile::attempt(FileOp& op, IoScratch& scratch) {
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
-            if (op.syncs_only_itself)
-                queues_.priority.begin_commit(op.length, std::chrono::steady_clock::now());
+            const auto began = std::chrono::steady_clock::now();
+            if (op.syncs_only_itself) queues_.priority.begin_commit(op.length, began);
             Status written = op.staged && direct_ ? write_direct(op, scratch) : write(op, op.bytes);
             if (written && op.then_sync) written = sync();
-            if (op.syncs_only_itself) queues_.priority.end_commit();
+            if (op.syncs_only_itself)
+                queues_.priority.end_commit(began, std::chrono::steady_clock::now());
             // Without commits, as during recovery, nobody would wait behind the sync.
             if (written && !direct_ && !stays_dirty_ && !op.then_sync &&
                 queues_.priority.is_busy(std::chrono::steady_clock::now())) {
@@ -264,20 +264,14 @@ Status PosixFile::read_through(int descriptor, ReadSource source, FileOp& op) co
     const bool competes = source != ReadSource::cache && !direct_ &&
                           !priority.is_idle(std::chrono::steady_clock::now());
     size_t max_step = source == ReadSource::cache ? kCopyStep : op.length;
-    if (competes) max_step = kDiskStep;
+    if (competes) max_step = CommitPriority::kStepBytes;
     while (op.transferred < op.length) {
         const size_t done = op.transferred;
         const size_t step = std::min(op.length - done, max_step);
-        const bool yields = queues_.reads_yield && competes && !priority.take_credit(step);
-        if (yields) priority.wait_for_commits();
-        const auto began = std::chrono::steady_clock::now();
+        if (queues_.reads_yield && competes) priority.wait_to_read(step);
         const ssize_t count = ::pread(descriptor, into + done, step, to_off(op.position + done));
         if (count < 0 && errno == EINTR) continue;
         if (count < 0) return failure("read", errno);
-        if (yields) {
-            std::this_thread::sleep_for(
-                priority.pause_after_read(began, std::chrono::steady_clock::now()));
-        }
         op.transferred += static_cast<size_t>(count);
         if (count == 0) return {};
         // The end of a file is where direct reads become short; going on there would be misaligned.

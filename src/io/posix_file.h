@@ -74,6 +74,7 @@ class PosixFile final : public File, public OpOwner {
 public:
     struct Queues {
         IoQueue& lane;
+        IoQueue& writing;
         IoQueue& reading;
         IoQueue& closing;
         CommitPriority& priority;

@@ -305,6 +305,7 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // Set afterwards: open(O_CREAT | O_DIRECT) creates the file even where it then refuses
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
+    IoQueue& writing = &lane == &threads_.bulk() ? threads_.flushes() : lane;
     IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
     PosixFile::Opened file{.descriptor = {opened.release(), std::move(charge)},
                            .identity = {about.st_dev, about.st_ino},
@@ -312,8 +313,14 @@ Status PosixFileSystem::open(FileSystemOp& op) {
                            .direct = direct,
                            .is_journal = options.lane == IoLane::journal,
                            .stays_dirty = options.stays_dirty};
-    const PosixFile::Queues queues{lane, reading, threads_.bulk(), threads_.priority(),
-                                   journal ? ring_.get() : nullptr, reads_yield_, uses_huge_pages_};
+    const PosixFile::Queues queues{lane,
+                                   writing,
+                                   reading,
+                                   threads_.bulk(),
+                                   threads_.priority(),
+                                   journal ? ring_.get() : nullptr,
+                                   reads_yield_,
+                                   uses_huge_pages_};
     op.file = std::make_unique<PosixFile>(std::move(file), op.path, queues, home_, *process_);
     return {};
 }

@@ -6,66 +6,54 @@
 namespace ottla::io {
 namespace {
 
-using std::chrono::microseconds;
+using namespace std::chrono_literals;
+using CommitClock = CommitPriority::Clock;
 
-constexpr size_t kReadStep = 256UZ * 1024;
-constexpr CommitPriority::Clock::time_point kCommitTime{std::chrono::hours(1)};
+constexpr CommitClock::time_point kCommitTime{std::chrono::hours(1)};
 
 TEST(CommitPriority, CountsOverlappingCommits) {
     CommitPriority priority;
-    EXPECT_FALSE(priority.is_committing());
-    priority.begin_commit(4096, kCommitTime);
-    priority.begin_commit(4096, kCommitTime);
-    priority.end_commit();
-    EXPECT_TRUE(priority.is_committing());
-    priority.end_commit();
-    EXPECT_FALSE(priority.is_committing());
-}
-
-TEST(CommitPriority, AReaderPausesOnlyWhileProducersWrite) {
-    CommitPriority priority;
-    const microseconds read(100);
-    EXPECT_EQ(priority.pause_after_read(kCommitTime - read, kCommitTime), microseconds(0));
-    priority.begin_commit(4096, kCommitTime);
-    priority.end_commit();
-    EXPECT_EQ(priority.pause_after_read(kCommitTime, kCommitTime + read),
-              CommitPriority::kPauseFactor * read);
     const auto later = kCommitTime + CommitPriority::kBusyTime;
-    EXPECT_EQ(priority.pause_after_read(later, later + read), microseconds(0));
-}
-
-TEST(CommitPriority, AProducerThatWritesRarelyStillKeepsReadsSmall) {
-    CommitPriority priority;
-    EXPECT_TRUE(priority.is_idle(kCommitTime));
-    priority.begin_commit(4096, kCommitTime);
-    EXPECT_FALSE(priority.is_idle(kCommitTime + 2 * CommitPriority::kIdleTime));
-    priority.end_commit();
+    priority.begin_commit(0, kCommitTime);
+    priority.begin_commit(0, kCommitTime);
+    priority.end_commit(kCommitTime, later);
+    EXPECT_TRUE(priority.is_busy(later));
+    priority.end_commit(kCommitTime, later);
+    EXPECT_FALSE(priority.is_busy(later));
     EXPECT_FALSE(priority.is_idle(kCommitTime + CommitPriority::kIdleTime));
-    EXPECT_TRUE(priority.is_idle(kCommitTime + 2 * CommitPriority::kIdleTime));
+    EXPECT_TRUE(priority.is_idle(later + CommitPriority::kIdleTime));
 }
 
-TEST(CommitPriority, ASlowDiskDoesNotLengthenThePause) {
+/// The steps that a reader gets, of 4,000 that it asks for during 1,000 commits. Those took 1 ms before it came.
+size_t steps_beside(size_t commit_bytes, CommitClock::duration commit_time, int warmup = 700) {
     CommitPriority priority;
-    priority.begin_commit(4096, kCommitTime);
-    EXPECT_EQ(priority.pause_after_read(kCommitTime, kCommitTime + std::chrono::seconds(1)),
-              CommitPriority::kMaxPause);
-}
-
-TEST(CommitPriority, ReadersOutrunAProducerThatNeverPauses) {
-    CommitPriority priority;
-    for (int round = 0; round < 100; ++round) {
-        priority.begin_commit(kReadStep, kCommitTime);
-        int64_t reads = 0;
-        while (priority.take_credit(kReadStep)) ++reads;
-        ASSERT_EQ(reads, CommitPriority::kReadsPerByte);
+    CommitClock::time_point now = kCommitTime;
+    size_t steps = 0;
+    for (int commit = -1000; commit < warmup + 1000; ++commit) {
+        if (commit == warmup) steps = 0;
+        const CommitClock::time_point began = now;
+        priority.begin_commit(commit_bytes, began);
+        for (int quarter = 0; quarter < 4; ++quarter) {
+            now += (commit < 0 ? CommitClock::duration(1ms) : commit_time) / 4;
+            if (commit >= 0 && priority.try_read(CommitPriority::kStepBytes, now) == 0ms) ++steps;
+        }
+        priority.end_commit(began, now);
     }
+    return steps;
 }
 
-TEST(CommitPriority, CreditDoesNotPileUpWithoutReaders) {
-    CommitPriority priority;
-    for (int round = 0; round < 1000; ++round) priority.begin_commit(kReadStep, kCommitTime);
-    EXPECT_TRUE(priority.take_credit(CommitPriority::kMaxCredit));
-    EXPECT_FALSE(priority.take_credit(kReadStep));
+TEST(CommitPriority, AReaderThatDelaysNoCommitIsNotSlowed) {
+    EXPECT_EQ(steps_beside(4096, 1ms), 4000U);
+}
+
+TEST(CommitPriority, AReaderThatDelaysCommitsIsSlowedButNotStarved) {
+    EXPECT_NEAR(static_cast<double>(steps_beside(4096, 2ms)), 2000.0 / CommitPriority::kMaxSpacing,
+                50);
+}
+
+TEST(CommitPriority, ReadersOutrunAProducerThatNeverPausesAfterAMinute) {
+    EXPECT_NEAR(static_cast<double>(steps_beside(CommitPriority::kStepBytes, 2ms)), 500, 10);
+    EXPECT_GE(steps_beside(CommitPriority::kStepBytes, 2ms, 30'000), 1990U);
 }
 
 }  // namespace
