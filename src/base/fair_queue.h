@@ -101,15 +101,18 @@ public:
         const Node* const client = next_of(&root_).node->parent;
         return is_behind(*client) || is_behind(*client->parent);
     }
-    Waiter& pop() {
-        const Entry& entry = next_of(&root_);
+    Waiter& pop() { return take(next_of(&root_).node->entries.begin()); }
+    /// The first entry of an account, perhaps out of turn. It counts against the account's share.
+    Waiter& take(Position position) {
+        const Entry& entry = *position;
+        CHECK(position == entry.node->entries.begin(), "an account is served in order");
         size_t level = entry.account->served.size();
         for (Node* node = entry.node; node != &root_; node = node->parent) {
             node->served_until += entry.bytes;
             node->parent->virtual_time = std::max(node->parent->virtual_time, node->served_until);
             entry.account->served[--level] = {node->parent->clock, node->served_until};
         }
-        return erase(entry.node->entries.begin());
+        return erase(position);
     }
     /// Out of turn: the waiter that is last on every level.
     Waiter& pop_back() {

@@ -10,7 +10,6 @@ constexpr uint64_t kMebibyte = uint64_t{1} << 20U;
 constexpr uint64_t kMostTail = 32 * kMebibyte;
 constexpr uint64_t kMaxGrownTail = 1024 * kMebibyte;
 constexpr uint64_t kMaxReadAhead = 32 * kMebibyte;
-constexpr uint64_t kMaxReadCache = 128 * kMebibyte;
 constexpr uint64_t kMaxRemote = 256 * kMebibyte;
 constexpr uint64_t kMostRequests = 64 * kMebibyte;
 constexpr uint64_t kMostClients = 64 * kMebibyte;
@@ -49,8 +48,6 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     plan.hot_tail_bytes = part(kLeastTail, kMostTail);
     plan.max_tail_bytes = part(kLeastTail, unknown ? kMostTail : kMaxGrownTail);
     plan.read_ahead_bytes = std::min(share / 4, kMaxReadAhead);
-    plan.shared_read_bytes =
-        unknown ? 0 : std::min(share / 4, kMaxReadCache) - plan.read_ahead_bytes;
     plan.remote_bytes = std::clamp(share / 2, 2 * kMebibyte, kMaxRemote);
     plan.http_bytes = std::clamp(share / 2, 2 * kMebibyte, kMostClients);
     plan.schema_bytes = unknown ? UINT64_MAX : std::max(budget / 4, 4 * kMebibyte);

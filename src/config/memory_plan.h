@@ -30,8 +30,6 @@ struct MemoryPlan {
     /// What the hot tail grows to for consumers.
     size_t max_tail_bytes = 0;
     size_t read_ahead_bytes = 0;
-    /// What read-ahead leaves of the read cache.
-    size_t shared_read_bytes = 0;
     size_t remote_bytes = 0;
     size_t http_bytes = 0;
     /// For the journal and for large reads.

@@ -13,6 +13,10 @@
 namespace ottla::broker {
 namespace {
 
+/// On a cloud volume, writing this much twice costs about one operation.
+constexpr size_t kMinRunBytes = 24UZ * 1024;
+constexpr size_t kMaxFlushLanes = 16;
+
 /// A decimal of Kafka's, "1.7976931348623157E308" for no limit.
 uint64_t bytes_per_second(const std::string& text) {
     double value = 0;
@@ -53,10 +57,15 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
         std::max(facts.memory.max_tail_bytes / directories, 2 * storage.chunk_bytes);
     storage.chunk_budget_bytes = std::min(facts.memory.hot_tail_bytes, storage.max_tail_bytes);
     storage.read_ahead_bytes = facts.memory.read_ahead_bytes / directories;
-    storage.shared_read_bytes = facts.memory.shared_read_bytes / directories;
     storage.cold_read_bytes = facts.memory.client_bytes / 2 / directories;
     const int64_t direct_min = settings.number(setting::kOttlaDirectWriteMinBytes);
     if (direct_min > 0) storage.direct_write_min_bytes = static_cast<size_t>(direct_min);
+    storage.follows_device = !settings.is_set(setting::kOttlaDirectWriteMinBytes);
+    if (storage.follows_device) storage.direct_write_min_bytes = kMinRunBytes;
+    // Each holds a descriptor, and may hold a copy of a piece.
+    storage.flush_lanes =
+        std::clamp(std::min(storage.open_files / 8, storage.chunk_budget_bytes / kHugePageBytes),
+                   storage.flush_lanes, kMaxFlushLanes);
     const int64_t window = settings.number(setting::kOttlaCommitWindowBytes);
     if (window > 0) storage.commit_window_bytes = static_cast<size_t>(window);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;

@@ -43,7 +43,7 @@ void Shard::join(std::span<Shard* const> shards,
     router().connect(std::move(routers));
     controller_.connect(controller);
     storage_events_.connect(watcher);
-    store_.use_cleaner_pool_of(shards.front()->store_);
+    store_.use_pools_of(shards.front()->store_);
 }
 
 std::span<const std::unique_ptr<Feature>> Shard::running_features() const {

@@ -9,10 +9,11 @@ ottla_module(storage
     UNIT journal/direct_group.cc journal/disk_room.cc journal/journal.cc journal/journal_files.cc
         journal/journal_format.cc journal/journal_replay.cc journal/pending_format.cc journal/pending_replay.cc
         journal/pending_writer.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
+        journal/commit_sharer.cc journal/shared_format.cc journal/shared_writer.cc journal/write_path.cc
     UNIT disk/offset_checkpoint.cc journal/tail_policy.cc
-        read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/reader_positions.cc
+        read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/log_view.cc
         read/segment_reader.cc
-        state/file_effects.cc state/flush_state.cc state/local_log_view.cc state/log_journal.cc state/log_state.cc
+        state/file_effects.cc state/flush_state.cc state/log_journal.cc state/log_state.cc
         state/log_sums.cc state/log_tail.cc state/producer_batches.cc state/producer_snapshots.cc state/segment_list.cc
     UNIT flush/catalogue_entry.cc flush/checkpointer.cc flush/direct_segment.cc flush/direct_writer.cc flush/flusher.cc
         flush/interim_snapshots.cc flush/log_flush.cc flush/log_folder.cc flush/log_lane.cc flush/segment_swap.cc

@@ -7,6 +7,7 @@
 #include "storage/directory/log_directory.h"
 #include "storage/journal/journal_format.h"
 #include "storage/journal/pending_format.h"
+#include "storage/journal/shared_format.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/fuzz/fuzzers.h"
@@ -55,6 +56,19 @@ std::string pending(std::span<const std::byte> input) {
     return piece.append(as_text(entries));
 }
 
+/// The same piece in a shared commit, with what follows it or without.
+void read_shared(std::span<const std::byte> input) {
+    const Buffer pieces = Buffer::copy_of(pending(input));
+    const size_t size =
+        input.size() % 4 == 0 ? pieces.size() : kPendingHeaderBytes + input.size() - kChoices;
+    Chain file(encode_shared_file_header(0));
+    file.append(
+        encode_shared_commit({0, 1, std::to_integer<uint64_t>(input[2])}, pieces.slice(0, size)));
+    file.append(Buffer::copy_of(input));
+    if (const auto contents = parse_shared_file(file.flatten()))
+        (void)find_shared_pieces(contents->pieces, 7, 1);
+}
+
 Task<Status> put(FileSystem& files, std::string path, std::string text) {
     co_return co_await replace_file(files, path, Buffer::copy_of(text));
 }
@@ -77,6 +91,7 @@ Task<Status> start(Ports ports) {
 
 void fuzz_journal(std::span<const std::byte> input) {
     if (input.size() < kChoices) return;
+    read_shared(input);
     sim::Bench bench(1);
     bench.disk().prepare_directory("/data");
     CHECK(bench.run(prepare(bench.process.ports(0), journal(input))).has_value(), "there is room");

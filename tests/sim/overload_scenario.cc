@@ -83,6 +83,9 @@ ScenarioOutcome run_overload_scenario(const ScenarioOptions& options) {
         node->machine.disk().faults.per_mebibyte =
             std::chrono::microseconds(draw_magnitude(random, 1'000, 6));
     }
+    if (cluster.world.random_for("volumes").below(3) == 0) {
+        for (const auto& node : cluster.nodes) node->machine.disk().faults = kCloudVolume;
+    }
     start_bystander(cluster);
     start_hog(cluster, partitions, static_cast<uint32_t>(random.below(12)));
     for (uint64_t floods = random.between(1, 3); floods > 0; --floods) {

@@ -198,6 +198,14 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"trust-bytes-in-cache", {"storage", "points"}, {kFileCorrupt}},
     // An upload that timed out counts as finished.
     {"trust-timed-out-upload", {"quorum-tiering"}, {"nor in a finished remote segment"}},
+    // The shared commit file reuses the place of entries that their journal has not committed.
+    {"release-uncommitted-pieces", {"storage", "points"}, {kWrongAfterRestart}},
+    // A journal shares entries although earlier ones are neither shared nor durable.
+    {"share-after-gap", {"storage", "points"}, {kWrongAfterRestart}},
+    // The shared commit file is used before its name is durable.
+    {"share-before-name", {"storage", "points"}, {".ottla-commits: the file is missing"}},
+    // A shared commit is acknowledged without a sync.
+    {"share-without-sync", {"storage", "points"}, {kWrongAfterRestart}},
     // Replay does not verify the direct writes of the newest journal group.
     {"trust-torn-direct-write", {"storage", "points"}, {kFileCorrupt}},
     // Unclean elections are enabled (kWrongSettings in bugs.h).

@@ -461,4 +461,17 @@ std::vector<std::string> SimDisk::files() const {
     return out;
 }
 
+Duration SimDisk::charge(uint64_t bytes, Duration now) {
+    const auto pay = [now](Duration& paid_at, uint64_t amount, uint64_t per_second) {
+        paid_at = per_second == 0
+                      ? now
+                      : std::max(paid_at, now) + Duration(amount * 1'000'000'000 / per_second);
+    };
+    ++usage.operations;
+    usage.bytes += bytes;
+    pay(usage.operations_paid_at, 1, faults.operations_per_second);
+    pay(usage.bytes_paid_at, bytes, faults.bytes_per_second);
+    return std::max(usage.operations_paid_at, usage.bytes_paid_at) - now;
+}
+
 }  // namespace ottla::sim

@@ -48,7 +48,14 @@ struct DiskFaults {
     Duration operation = std::chrono::microseconds(20);  ///< typical; drawn from half to double
     Duration sync = std::chrono::microseconds(120);
     Duration per_mebibyte = std::chrono::microseconds(500);
+    /// As on a cloud volume: limits that all reads and writes share, in the order in which they come. 0: none.
+    uint64_t operations_per_second = 0;
+    uint64_t bytes_per_second = 0;
 };
+
+inline const DiskFaults kCloudVolume{.sync = std::chrono::milliseconds(1),
+                                     .operations_per_second = 3000,
+                                     .bytes_per_second = 125'000'000};
 
 /// The next operation of this kind on a path that contains `path` fails with `error`.
 struct PlannedFailure {
@@ -115,6 +122,15 @@ struct DescriptorTable {
 class SimDisk {
 public:
     SimDisk(uint64_t id, Random random);
+
+    /// Counts a read or write, and returns how long it waits for the limits.
+    Duration charge(uint64_t bytes, Duration now);
+    struct Usage {
+        uint64_t operations = 0;
+        uint64_t bytes = 0;
+        Duration operations_paid_at{};
+        Duration bytes_paid_at{};
+    } usage;
 
     DiskFaults faults;
     DiskStrike strike;

@@ -161,6 +161,7 @@ void SimFileSystem::start_file(FileOp& op, const NodeRef& node, bool direct, boo
     call.started = runtime_.world().now();
     const bool moves = op.kind == FileOp::Kind::read || op.kind == FileOp::Kind::write;
     Duration span = duration_of(moves ? op.length : 0, op.kind == FileOp::Kind::sync);
+    if (moves) span += disk_.charge(op.length, call.started);
     const std::string& slow_under = disk_.faults.slow_under;
     if (!slow_under.empty() && node->path.starts_with(slow_under)) span += disk_.faults.slow_by;
     runtime_.world().schedule_in(span, EventKind::disk, [this, id] { complete_file(id); });

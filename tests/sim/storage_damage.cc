@@ -10,6 +10,7 @@
 #include <map>
 
 #include "storage/journal/journal_replay.h"
+#include "storage/journal/shared_format.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_sums.h"
 #include "tests/sim/bugs.h"
@@ -149,6 +150,10 @@ private:
     bool is_covered(const Flip& flip, const std::string& kind) {
         // Like the newest group, it cannot be told from what a power cut leaves.
         if (kind.starts_with(storage::kPendingPrefix)) return false;
+        if (kind == storage::kSharedCommitFile) {
+            const auto found = storage::parse_shared_file(Buffer::copy_of(contents(flip.path)));
+            return !found || flip.position - found->newest_position >= found->newest.size();
+        }
         if (kind == ".ottla-journal-") return !is_newest_group(flip);
         if (kind == storage::kTimeIndexSuffix || kind == storage::kTransactionIndexSuffix) {
             return has_sums(flip.path);

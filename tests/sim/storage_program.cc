@@ -17,6 +17,7 @@ StorageProgram::StorageProgram(StorageWorld& world, Process& process)
     : world_(world), ports_(process.all_ports()) {
     for (const Ports& ports : ports_) {
         stores_.push_back(std::make_unique<storage::LogStore>(ports, world.settings, this));
+        stores_.back()->use_pools_of(*stores_.front());
     }
     for (auto& [name, tested] : world.logs) {
         const uint32_t owner = owner_of(name);

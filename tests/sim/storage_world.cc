@@ -67,7 +67,6 @@ void draw_direct_writes(StorageWorld& storage) {
     storage::StorageSettings& settings = storage.settings;
     settings.send_file_min_bytes = 1;
     settings.read_ahead_bytes = random.below(3) * 2 * kHugePageBytes;
-    settings.shared_read_bytes = settings.read_ahead_bytes / 32;
     settings.max_tail_bytes = random.below(2) * 4 * settings.chunk_budget_bytes;
     if (random.below(4) == 0) return;
     settings.direct_write_min_bytes = random.between(1, 3000);
@@ -80,6 +79,21 @@ void draw_direct_writes(StorageWorld& storage) {
         const bool rolls = tested.config.compacts || tested.config.retention_bytes >= 0;
         tested.config.segment_bytes = rolls ? 24'000 : 120'000;
     }
+}
+
+/// Half of the disks have the limits of a cloud volume. On half, shards share as many commits as they can.
+void draw_volume(StorageWorld& storage) {
+    Random random = storage.world.random_for("volume");
+    storage::StorageSettings& settings = storage.settings;
+    settings.shared_commit_file_bytes = random.between(9, 24) * kDirectAlignment;
+    if (random.below(2) == 0) {
+        settings.shared_commit_min_latency = {};
+        settings.shared_commit_min_appends = 0;
+    }
+    if (random.below(2) == 0) return;
+    storage.machine.disk().faults.operations_per_second = random.between(5000, 50'000);
+    storage.machine.disk().faults.bytes_per_second = random.between(10'000'000, 100'000'000);
+    settings.follows_device = random.below(2) == 0;
 }
 
 /// Limits that real nodes reach only with many partitions, consumers or producers.
@@ -191,6 +205,7 @@ StorageWorld::StorageWorld(const StorageOptions& wanted)
     }
     draw_direct(*this);
     draw_direct_writes(*this);
+    draw_volume(*this);
     draw_indexes(*this);
     draw_cleaner(*this);
     draw_preallocation(*this);

@@ -40,7 +40,7 @@ ALLOWED = {
 }
 
 # Rooms of a module, from the ground up: each may include those before it.
-ROOMS = {"storage": ("segment", "journal", "disk", "read", "state", "flush", "log", "load", "move", "upkeep", "directory"),
+ROOMS = {"storage": ("segment", "journal", "disk", "state", "read", "flush", "log", "load", "move", "upkeep", "directory"),
          "node": ("lifecycle", "quorum", "directories", "partitions", "membership", "metadata", "listeners", "audit")}
 
 # One file of a module may go further than its module: the driver of a pure core writes its log.

@@ -141,10 +141,10 @@ constexpr Setting kLogsRows[] = {
      "of quiet clients on a saturated disk, and costs throughput. 0 chooses what the disk commits "
      "in about 10 ms, from 256 KiB to 2 MiB."},
     {kOttlaDirectWriteMinBytes, int32, "49152", "0..", kStatic,
-     "When one journal commit has at least this many bytes of a partition, they are written to its "
-     "segment instead of the journal, and so reach the disk once instead of twice. That costs a "
-     "sync for each such partition: raise the value on volumes that limit operations more than "
-     "bandwidth. 0 sends everything through the journal."},
+     "If this is set, and one journal commit has at least this many bytes of a partition, they are "
+     "written to its segment instead of the journal. They then reach the disk once instead of "
+     "twice, but take longer. 0 sends everything through the journal. If it is not set, the broker "
+     "writes to segments only while the disk has a backlog, and chooses the size itself."},
     {kOttlaDiskReserveBytes, int64, "-1", "-1..", kStatic,
      "The free space on each disk that produced records may not use. When only this much is left, "
      "writes fail with KAFKA_STORAGE_ERROR while other requests continue; writes resume when space "
@@ -164,8 +164,9 @@ constexpr Setting kLogsRows[] = {
      "The directory.id values of permanently lost log directories, as shown in the startup error. "
      "Their replicas are recreated empty."},
     {kOttlaReadThrottleEnable, boolean, "true", "", kStatic,
-     "Whether reads of old records from disk slow down while producers write, to protect produce "
-     "latency. Reads of up to eight times the write rate are never slowed."},
+     "Whether reads of old records from disk slow down when they delay commits, to protect "
+     "produce latency. Reads get at least half the write rate, and twice that rate after a "
+     "minute."},
     {kOttlaRebuildLostDirectories, boolean, "false", "", kStatic,
      "Whether a broker that starts with an empty disk copies its replicas again without "
      "ottla.lost.directories. It waits until other brokers lead all its partitions, and does not "

@@ -202,12 +202,12 @@ std::optional<QueuedAppends::Ticket> Produce::enqueue(replication::Partition* pa
                                                       const AppendItem& item,
                                                       ClientKey client) {
     if (!item.records) return std::nullopt;
-    auto* const admission = partition == nullptr ? nullptr : &partition->log().admission();
+    const storage::Log* const log = partition == nullptr ? nullptr : &partition->log();
     const bool is_first = ignores_queued_ || !queued_appends_.has(client, item.key);
-    if (is_first && (admission == nullptr || admission->try_enter(item.records->size())))
+    if (is_first && (log == nullptr || log->admission().try_enter(item.records->size())))
         return std::nullopt;
     limits_.reached(Limit::journal);
-    return queued_appends_.join(client, item.key, admission);
+    return queued_appends_.join(client, item.key, log);
 }
 
 Task<Status> Produce::append_in_order(std::optional<QueuedAppends::Ticket> ticket,

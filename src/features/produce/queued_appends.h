@@ -10,12 +10,14 @@
 
 #include "shard/placement.h"
 #include "storage/disk/journal_admission.h"
+#include "storage/log/log.h"
 
 namespace ottla::broker {
 
 class QueuedAppends {
     struct Queue {
         storage::JournalAdmission* admission = nullptr;
+        const storage::Log* log = nullptr;  ///< only as a key
         FairAccount account;
         size_t batches = 0;
     };
@@ -27,16 +29,17 @@ public:
     [[nodiscard]] bool has(ClientKey client, const PartitionKey& key) const {
         return queues_.contains({client, key});
     }
-    /// `admission` may be null if `has`. The caller goes on to `wait` before anything else runs.
-    Ticket join(ClientKey client, const PartitionKey& key, storage::JournalAdmission* admission) {
+    /// `log` may be null if `has`. The caller goes on to `wait` before anything else runs.
+    Ticket join(ClientKey client, const PartitionKey& key, const storage::Log* log) {
+        auto* const admission = log == nullptr ? nullptr : &log->admission();
         const Ticket ticket =
-            queues_.try_emplace({client, key}, admission, FairAccount{client}).first;
+            queues_.try_emplace({client, key}, admission, log, FairAccount{client}).first;
         CHECK(ticket->second.admission != nullptr, "the first batch of a queue has a log");
         ++ticket->second.batches;
         return ticket;
     }
     Task<> wait(Ticket ticket, size_t bytes) {
-        co_await ticket->second.admission->wait(ticket->second.account, bytes);
+        co_await ticket->second.admission->wait(ticket->second.account, bytes, ticket->second.log);
         if (--ticket->second.batches == 0) queues_.erase(ticket);
     }
 

@@ -534,6 +534,7 @@ Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
     CO_TRY_STATUS(co_await write_checkpoints(std::move(logs)));
     CO_TRY_STATUS(co_await drop_copies());
     // The journals are gone for certain before anything says that this was a clean stop.
+    CO_TRY_STATUS(co_await remove_file(ports_.files, file(kSharedCommitFile)));
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kRecoveredCatalogue)));
     CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
     Buffer text = Buffer::copy_of(clean_shutdown_text(broker_epoch));

@@ -11,6 +11,7 @@
 #include "storage/directory/kept_folder.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/disk/offset_checkpoint.h"
+#include "storage/journal/shared_writer.h"
 #include "storage/load/log_load.h"
 #include "storage/log/log_erase.h"
 #include "storage/move/log_move.h"
@@ -47,8 +48,8 @@ private:
 };
 
 struct StoreParts {
-    /// Freeing blocks can be slow, and more removals would delay reads and flushes on the I/O threads.
-    static constexpr int64_t kMaxFolderRemovals = 16;
+    /// Freeing blocks can be slow, and more removals would delay commits on the device.
+    static constexpr int64_t kMaxFolderRemovals = 2;
     /// Each may scan a segment.
     static constexpr int64_t kMaxLoads = 16;
 
@@ -58,8 +59,10 @@ struct StoreParts {
     IndexCache index_cache{settings.index_cache_bytes, observer};
     std::shared_ptr<ProducerBudget> producer_budget =
         std::make_shared<ProducerBudget>(settings.producer_state_bytes, observer);
-    CleanerPool own_cleaner_pool{ports.runtime, settings};
-    CleanerPool* cleaner_pool = &own_cleaner_pool;
+    CleanerPool cleaner_pool{ports.runtime, settings};
+    SharedWriters shared_writers{ports, settings};
+    /// The store whose cleaner pool and shared writers all shards use.
+    StoreParts* first = this;
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
     std::map<std::string, SharedCheckpoint> shared_checkpoints;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
@@ -186,9 +189,9 @@ LogStore::LogStore(Ports ports, StorageSettings settings, StoreObserver* observe
     : parts_(std::make_unique<StoreParts>(ports, settings, observer)) {}
 LogStore::~LogStore() { parts_->producer_budget->stop_reporting(); }
 
-void LogStore::use_cleaner_pool_of(LogStore& owner) {
-    CHECK(parts_->directories.empty(), "the pool is chosen before the cleaners exist");
-    parts_->cleaner_pool = &owner.parts_->own_cleaner_pool;
+void LogStore::use_pools_of(LogStore& owner) {
+    CHECK(parts_->directories.empty(), "the pools are chosen before their users exist");
+    parts_->first = owner.parts_.get();
 }
 
 void LogStore::configure(const StorageSettings& settings) {
@@ -220,10 +223,11 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     // Nobody can tell which directories are on one disk: they are treated as if all were.
     const uint64_t sharing = uint64_t{parts_->settings.shards} * directories.size();
     for (const ServedDirectory& served : directories) {
-        const ShardResources shard{parts_->ports, parts_->settings, parts_->observer,
-                                   parts_->index_cache, parts_->producer_budget};
+        const ShardResources shard{parts_->ports,           parts_->settings,
+                                   parts_->observer,        parts_->index_cache,
+                                   parts_->producer_budget, parts_->first->shared_writers};
         auto directory =
-            std::make_unique<ShardDirectory>(shard, served, sharing, *parts_->cleaner_pool);
+            std::make_unique<ShardDirectory>(shard, served, sharing, parts_->first->cleaner_pool);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
         parts_->shared_checkpoints.try_emplace(served.path, opened);
@@ -600,6 +604,7 @@ Task<Status> LogStore::close() {
         if (!closed && done && !directory->context().served().failure) done = closed;
         parts_->closed[path] = checkpoints(path);
     }
+    co_await parts_->shared_writers.close();
     parts_->logs.clear();
     parts_->rests.clear();
     parts_->discarded.clear();

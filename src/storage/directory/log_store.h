@@ -95,8 +95,8 @@ public:
     LogStore(const LogStore&) = delete;
     LogStore& operator=(const LogStore&) = delete;
 
-    /// Before `prepare`. The owner, and its shard's runtime, must last until this store is closed.
-    void use_cleaner_pool_of(LogStore& owner);
+    /// Before `open`. All shards of a node use the cleaner pool and the shared writers of one, which outlives them.
+    void use_pools_of(LogStore& owner);
     /// What may change while logs are served, the cleaner's part, is as in `settings` from now on.
     void configure(const StorageSettings& settings);
     [[nodiscard]] const StorageSettings& settings() const;

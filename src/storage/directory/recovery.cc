@@ -59,9 +59,10 @@ size_t Recovery::most_held(const StorageSettings& settings) {
 
 Task<Status> Recovery::replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names) {
     chains_ = std::move(chains);
+    CO_TRY(const auto shared, co_await recover_shared_pieces(files_, directory_, chains_));
     for (size_t i = 0; i < chains_.size(); ++i) {
         CO_TRY_STATUS(co_await sync_newest_group(files_, chains_[i]));
-        CO_TRY_STATUS(co_await first_pass(i));
+        CO_TRY_STATUS(co_await first_pass(i, shared));
     }
     std::vector<Instance*> all;
     for (auto& [instance, log] : logs_) {
@@ -102,9 +103,10 @@ bool Recovery::forget_one() {
     return !logs_.empty() || !replayed_.empty() || !directories_.empty();
 }
 
-Task<Status> Recovery::first_pass(size_t index) {
+Task<Status> Recovery::first_pass(size_t index, std::span<const PendingPiece> shared) {
     JournalChain& chain = chains_[index];
-    CO_TRY(const std::vector<PendingPiece> pending, co_await recover_pending_pieces(files_, chain));
+    CO_TRY(const std::vector<PendingPiece> pending,
+           co_await recover_pending_pieces(files_, chain, shared));
     const size_t committed = chain.groups.size();
     const uint64_t newest = chain.groups.back().header.sequence;
     const bool is_newest_durable = newest <= known_.durable_through(chain.journal_id) ||

@@ -9,7 +9,7 @@
 // say), `corrupt`, naming the file. Applying is idempotent: a crash in the middle is followed by the
 // same again.
 //
-// Of a direct write only the last, partial block is applied; the rest is in the segment already. Files are cut
+// The bytes of a direct write are in the segment already, except for a rest in its entry. Files are cut
 // only where the logs finally end, so an old truncation never cuts newer direct bytes. A direct write of the
 // newest group that is torn (direct_check.h) is left out. The entries of a pending file (pending_replay.h) follow the newest group.
 //
@@ -29,6 +29,7 @@
 #include "storage/directory/known_logs.h"
 #include "storage/directory/replayed_file.h"
 #include "storage/journal/journal_replay.h"
+#include "storage/journal/pending_format.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
@@ -142,7 +143,7 @@ private:
         bool metadata_written = false;
     };
 
-    Task<Status> first_pass(size_t index);
+    Task<Status> first_pass(size_t index, std::span<const PendingPiece> shared);
     Task<Status> second_pass(size_t index);
     static void note_starts(Instance& log, const JournalEntry& entry);
     /// Where an entry stands.

@@ -145,6 +145,7 @@ void ShardDirectory::remove(LogInstance& log) {
 // What its logs meet.
 
 void ShardDirectory::on_pressure() {
+    context_.journal().hurry(context_.journal().newest_group());
     flusher_.press();
     if (context_.journal().wants_checkpoint()) checkpoints_.hurry();
     space_.note_pressure();
@@ -159,6 +160,12 @@ void ShardDirectory::entries_written(std::span<const GroupMark> marks) {
         const bool relaxed = log->state().config().durability == Durability::relaxed;
         if (relaxed || context_.settings().faults.planted("relax-whole-group"))
             log->state().advance_durable(mark.end);
+    }
+}
+
+void ShardDirectory::entries_synced(std::span<const GroupMark> marks) {
+    for (const GroupMark& mark : marks) {
+        if (LogInstance* log = logs_.find(mark.instance)) log->state().advance_durable(mark.end);
     }
 }
 

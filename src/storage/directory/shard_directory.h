@@ -64,6 +64,7 @@ private:
     }
 
     void entries_written(std::span<const GroupMark> marks) override;
+    void entries_synced(std::span<const GroupMark> marks) override;
     void group_durable(const JournalGroup& group) override;
     void group_took(size_t bytes, Duration took) override {
         if (context_.observer() != nullptr) context_.observer()->journal_synced(bytes, took);

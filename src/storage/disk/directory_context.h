@@ -27,6 +27,7 @@ struct ShardResources {
     StoreObserver* observer;
     IndexCache& index_cache;
     std::shared_ptr<ProducerBudget> producer_budget;
+    SharedWriters& shared_writers;
 };
 
 class DirectoryListener : public JournalListener {

@@ -171,6 +171,7 @@ void DirectorySpace::refused(const Error& why) {
 // Who waits for space.
 
 Task<bool> DirectorySpace::becomes_durable(uint64_t group) {
+    home_.journal().hurry(group);
     while (home_.journal().durable_through() < group && !home_.error()) {
         if (journal_stalled_) co_return false;
         const Status woken = co_await home_.capacity_changed().wait();

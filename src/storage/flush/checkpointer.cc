@@ -193,7 +193,9 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     CO_TRY_STATUS(co_await std::move(preparing));
     // Of many logs the file system writes everything in one sweep. Then each file is only asked
     // whether its bytes arrived, without a way to the disk; a second sweep takes the names.
-    const bool sweep = found.logs > home_.settings().sync_all_above;
+    // Under a backlog each sync of a file takes long, and its log cannot write directly meanwhile.
+    const bool sweep =
+        found.logs > home_.settings().sync_all_above / (home_.journal().has_backlog() ? 16 : 1);
     if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
     // A planted bug believes the sweep.
     if (!sweep || !home_.settings().faults.planted("believe-sync-all")) {

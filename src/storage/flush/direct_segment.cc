@@ -14,8 +14,20 @@ constexpr int kTrimAfter = 1;
 constexpr int kCloseAfter = 30;
 /// A reservation is made only where the disk could give this many more of them.
 constexpr uint64_t kSpareReservations = 32;
-/// A reservation lasts for at least this many writes.
-constexpr uint64_t kMinReservedWrites = 4;
+/// A reservation is this many times what the burst has written so far.
+constexpr uint64_t kReservationFactor = 8;
+
+/// The start of the run's first block, which has left memory, followed by `bytes`.
+Task<Result<Chain>> with_start_of_block(File& file, FlushRun run, Chain bytes) {
+    const BlockRef block = make_block(kDirectAlignment, kDirectAlignment);
+    CO_TRY(const size_t got, co_await file.read(run.begin, kDirectAlignment, block));
+    if (got < run.base - run.begin)
+        co_return fail(ErrorCode::io_error,
+                       "a segment file is shorter than what was written to it");
+    Chain whole(Buffer{block, 0, run.base - run.begin});
+    for (const Buffer& piece : bytes.pieces()) whole.append(piece);
+    co_return whole;
+}
 
 }  // namespace
 
@@ -48,7 +60,7 @@ bool DirectSegment::expects_write() const {
 bool DirectSegment::should_trim() const {
     return is_open() && open_->segment == log_.segments().back() &&
            open_->segment->file().has_tail() && !log_.config().preallocate &&
-           is_idle_for(kTrimAfter);
+           is_idle_for(log_.directory().journal().has_backlog() ? kCloseAfter : kTrimAfter);
 }
 
 bool DirectSegment::should_close() const {
@@ -86,6 +98,7 @@ Task<Status> DirectSegment::maintain() {
     if (!log_.usable()) co_return Status();
     if (should_trim() && log_.effects().empty() && log_.flush().next() == nullptr) {
         const std::shared_ptr<Segment> segment = open_->segment;
+        open_->burst_bytes = 0;
         CO_TRY_STATUS(co_await segment->trim());
     }
     if (should_close()) open_.reset();
@@ -111,7 +124,7 @@ Task<Status> DirectSegment::open() {
     if (!is_open() || open_->segment != segment) {
         if (!directory.settings().faults.planted("direct-write-before-name")) {
             Status named = co_await directory.files().sync_directory(log_.identity().path);
-            if (named) named = co_await directory.files().sync_directory(directory.path());
+            if (named) named = co_await directory.sync_entries();
             if (!named) co_return fail(ErrorCode::io_error, named.error().detail);
         }
         open_ = std::make_unique<Open>(segment, directory.open_files());
@@ -121,15 +134,14 @@ Task<Status> DirectSegment::open() {
     co_return Status();
 }
 
-Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
-    const std::shared_ptr<File> file = open_->file.use();
-    const Instant now = log_.directory().runtime().now();
-    const Duration pause = now - std::exchange(open_->written_at, now);
-    if (pause > log_.directory().settings().flush_delay / 4) open_->burst_bytes = 0;
-    open_->burst_bytes += run.size();
+Task<Status> DirectSegment::write(std::shared_ptr<File> file, FlushRun run, Chain bytes) {
+    if (run.base > run.begin) {
+        CO_TRY(bytes, co_await with_start_of_block(*file, run, std::move(bytes)));
+    }
     if (can_reserve_ && run.end > open_->segment->file().reserved_end()) {
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
+    open_->burst_bytes += run.size();
     const bool syncs = !log_.directory().settings().faults.planted("journal-outruns-segment");
     const Status written =
         co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes), syncs);
@@ -137,20 +149,19 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
     co_return written;
 }
 
-/// As much again as the burst has written so far.
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {
     CHECK(can_reserve_, "a file system without reservations is not asked again");
     DirectorySpace& space = log_.space();
     const auto segment_bytes = static_cast<uint64_t>(log_.config().segment_bytes);
-    const uint64_t ahead =
-        std::min({open_->burst_bytes, log_.directory().settings().direct_reserve_bytes,
-                  segment_bytes - std::min(segment_bytes, run.end)});
-    if (ahead < kMinReservedWrites * run.size() || !space.spares(kSpareReservations * ahead)) {
+    const uint64_t ahead = std::min({kReservationFactor * open_->burst_bytes,
+                                     log_.directory().settings().direct_reserve_bytes,
+                                     segment_bytes - std::min(segment_bytes, run.end)});
+    if (ahead < run.size() || !space.spares(kSpareReservations * ahead)) {
         co_return Status();
     }
     space.claim(ahead);
-    const Status reserved =
-        co_await open_->segment->file().reserve_ahead(file, run.begin, run.end + ahead);
+    const Status reserved = co_await open_->segment->file().reserve_ahead(
+        file, run.begin, round_up_to_block(run.end + ahead));
     space.release(ahead);
     can_reserve_ = reserved || reserved.error().code != ErrorCode::invalid_argument;
     co_return can_reserve_ ? reserved : Status();

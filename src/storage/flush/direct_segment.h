@@ -57,8 +57,10 @@ public:
     // The caller holds the log's lane.
     /// Opens, trims or closes the segment, as is due. Any error is final.
     Task<Status> maintain();
-    /// Writes and syncs `bytes` of `run`; is_ready was true.
-    Task<Status> write(FlushRun run, Chain bytes);
+    /// While is_ready. It stays open while somebody holds it.
+    [[nodiscard]] std::shared_ptr<File> file() { return open_->file.use(); }
+    /// Writes and syncs `bytes` of `run`.
+    Task<Status> write(std::shared_ptr<File> file, FlushRun run, Chain bytes);
 
 private:
     struct Open {
@@ -69,8 +71,7 @@ private:
         KeptFile file;
         uint64_t announced_file = 0;
         uint64_t announced_group = 0;
-        Instant written_at{};
-        /// Written since the last pause.
+        /// Written since the file was last trimmed.
         uint64_t burst_bytes = 0;
     };
 

@@ -2,14 +2,15 @@
 #include "storage/flush/direct_writer.h"
 
 #include <algorithm>
-#include <functional>
+
+#include "ottla/fan_out.h"
 
 namespace ottla::storage {
 
 namespace {
 
-/// Each costs a sync. Beyond this, one write to the journal is faster.
-constexpr size_t kMaxRunsPerGroup = 8;
+/// Each may take a thread. Syncs that run together share a commit of the file system's own journal.
+constexpr size_t kMaxRunsAtOnce = 48;
 /// Each holds a descriptor and is announced in every journal file.
 constexpr size_t kMaxOpenLogs = 1024;
 /// A direct write also takes the unflushed bytes of about this many earlier groups.
@@ -19,15 +20,16 @@ constexpr size_t kMaxBacklogGroups = 16;
 
 std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t durable_file) {
     CHECK(chosen_.empty(), "the previous group is finished");
-    const std::optional<size_t> min_bytes = directory_.settings().direct_write_min_bytes;
-    if (!min_bytes || !directory_.takes_direct() || directory_.is_ending()) return {};
+    const StorageSettings& settings = directory_.settings();
+    if (!settings.direct_write_min_bytes || !directory_.takes_direct() || directory_.is_ending())
+        return {};
+    const Journal& journal = directory_.journal();
+    const bool is_wanted = !settings.follows_device || journal.has_backlog() ||
+                           (group.has_relaxed && !group.has_synced);
     group_ = &group;
-    std::vector<GroupMark> large;
-    std::ranges::copy_if(group.marks, std::back_inserter(large),
-                         [&](const GroupMark& mark) { return mark.bytes >= *min_bytes; });
-    std::ranges::sort(large, std::greater(),
-                      [](const GroupMark& mark) { return std::pair(mark.bytes, mark.instance); });
-    for (const GroupMark& mark : large) {
+    for (const GroupMark& mark : group.marks) {
+        if (!is_wanted || group.is_shared) break;
+        if (mark.bytes < journal.min_run_bytes()) continue;
         LogFiles* const log = logs_.find(mark.instance);
         if (log != nullptr) consider(*log, mark, durable_file);
     }
@@ -42,7 +44,7 @@ std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t d
     runs.reserve(chosen_.size());
     for (const Chosen& one : chosen_) {
         runs.push_back({one.log->state().identity().instance, static_cast<uint32_t>(one.run.begin),
-                        static_cast<uint32_t>(one.run.end)});
+                        static_cast<uint32_t>(one.run.end), one.batch_bytes});
     }
     return runs;
 }
@@ -51,9 +53,8 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
     if (log.state().is_deleted() || log.state().is_copy() || log.state().is_moving()) return;
     const bool is_recurring = log.direct().note_large_group();
     log.direct().note_covers_backlog(false);
-    if (chosen_.size() == kMaxRunsPerGroup) return;
     if (!log.direct().is_ready() || !log.state().effects().empty()) {
-        if (is_recurring) request_preparation(log);
+        if (is_recurring || directory_.journal().has_backlog()) request_preparation(log);
         return;
     }
     const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
@@ -69,7 +70,8 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
     if (!log.queue().try_take()) return;
     log.folder().request_sync();
     log.state().flush().begin(*run);
-    chosen_.push_back({&log, *run, log.state().flush().bytes_of(*run)});
+    chosen_.push_back(
+        {&log, *run, mark.bytes, log.direct().file(), log.state().flush().bytes_of(*run)});
 }
 
 void DirectWriter::request_preparation(LogFiles& log) {
@@ -80,15 +82,18 @@ void DirectWriter::request_preparation(LogFiles& log) {
     flusher_.flush_soon(log);
 }
 
+Task<Status> DirectWriter::write_run(Chosen& one) {
+    one.result =
+        co_await one.log->direct().write(std::move(one.file), one.run, std::move(one.bytes));
+    co_return Status();
+}
+
 Task<Status> DirectWriter::write() {
-    std::vector<Task<Status>> writes;
-    writes.reserve(chosen_.size());
-    for (Chosen& one : chosen_)
-        writes.push_back(one.log->direct().write(one.run, std::move(one.bytes)));
-    auto all = when_all(directory_.runtime(), std::move(writes));
-    const std::vector<Status> results = co_await std::move(all);
-    Status worst;
-    for (const Status& result : results) {
+    auto all = fan_out(directory_.runtime(), chosen_.size(), kMaxRunsAtOnce,
+                       [this](size_t i) { return write_run(chosen_[i]); });
+    Status worst = co_await std::move(all);
+    for (const Chosen& one : chosen_) {
+        const Status& result = one.result;
         if (result) continue;
         const ErrorCode code = result.error().code;
         if (code == ErrorCode::invalid_argument) {

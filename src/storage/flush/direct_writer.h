@@ -2,8 +2,9 @@
 // DirectWriter: chooses the logs of a journal group whose batches go straight to their segments, and writes them
 // while the journal writes the rest (docs/adr/0107). Such batches reach the disk once.
 //
-// A log is chosen if it brings StorageSettings::direct_write_min_bytes, its lane is free, and its files lag by
-// only a few groups. Any other log's batches go into the journal, so this never waits for a lane; it
+// While the device has a backlog, or nobody waits for the commit, a log is chosen if it brings enough bytes, its lane
+// is free, and its files lag by only a few groups.
+// Any other log's batches go into the journal, so this never waits for a lane; it
 // asks the flusher to get the log ready for a later group.
 //
 // Invariant: the lanes of the chosen logs are held from `begin` to `finish`, and their bytes count as flushed
@@ -36,10 +37,14 @@ private:
     struct Chosen {
         LogFiles* log = nullptr;
         FlushRun run;
+        size_t batch_bytes = 0;
+        std::shared_ptr<File> file;
         Chain bytes;
+        Status result{};
     };
 
     void consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file);
+    static Task<Status> write_run(Chosen& one);
     void request_preparation(LogFiles& log);
     Task<> watch_idle_logs();
 

@@ -42,6 +42,7 @@ bool Flusher::is_pressed() const {
 uint64_t Flusher::round_bytes() const { return home_.settings().chunk_budget_bytes * 15 / 32; }
 
 void Flusher::note_commit(size_t bytes) {
+    piece_debt_ -= std::min(piece_debt_, bytes);
     const bool is_filling = home_.journal().undone_bytes() * 4 > round_bytes() * 3;
     credit_ = is_filling ? credit_ + bytes * queue_.size() : 0;
     if (credit_ >= round_bytes() || is_pressed()) wake();
@@ -66,10 +67,12 @@ Instant Flusher::next_due_time() const {
 void Flusher::note_work(LogFiles& log) {
     if (log.state().is_deleted()) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() &&
+    if (home_.writes_direct() && piece_debt_ < piece && !log.lists().is_ready_ &&
         log.state().flush().has_work(piece, log.state().ends().durable()) &&
-        !yields_to_direct_write(log))
+        !yields_to_direct_write(log)) {
+        piece_debt_ += piece * 3 / 4;
         flush_soon(log);
+    }
     if (std::exchange(log.lists().is_queued_, true)) return;
     queue_.push_back({log.state().identity().instance, next_due_time()});
     // Else somebody sleeps until the front is due, which comes first.

@@ -81,6 +81,8 @@ private:
     std::deque<uint64_t> ready_;
     /// Committed bytes times queued logs. Each `round_bytes()` of it lets one log go before it is due.
     uint64_t credit_ = 0;
+    /// Equally busy logs have a whole piece at the same moment. Commits pay this off, and so space their flushes.
+    size_t piece_debt_ = 0;
     bool pressed_ = false;
     Event work_;
 };

@@ -19,7 +19,15 @@ inline constexpr Duration kMinCommitTimeToDelay = std::chrono::microseconds(1500
 inline constexpr Duration kMaxCommitDelay = std::chrono::milliseconds(2);
 
 /// Nobody waits for the commit of relaxed batches, so they gather this long, or until they fill the commit window.
-inline constexpr Duration kRelaxedCommitInterval = std::chrono::milliseconds(10);
+/// A bulk load gets time to form runs that are worth a direct write.
+constexpr Duration relaxed_commit_interval(size_t waiting_bytes) {
+    return std::chrono::milliseconds(waiting_bytes < 32UZ * 1024 ? 10 : 200);
+}
+
+/// The same for batches that a shared commit makes durable, on a device with this latency.
+constexpr Duration shared_commit_interval(Duration latency) {
+    return std::min<Duration>(128 * latency, std::chrono::seconds(3));
+}
 
 /// After a commit of replicated records that took `commit_time`, if another group is already open.
 constexpr Duration commit_delay(Duration commit_time) {

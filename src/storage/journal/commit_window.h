@@ -31,17 +31,17 @@ public:
     [[nodiscard]] size_t bytes() const { return expects_small_writes() ? bytes_ : max_bytes_; }
 
     /// Of one that waits for its commit.
-    void note_write(size_t bytes) {
-        if (bytes <= kMaxSmallWriteBytes) since_small_write_ = {};
-    }
-    void note_commit(size_t bytes, Duration took) {
+    void note_small_write() { since_small_write_ = {}; }
+    /// `is_direct`: it has written to segments, and so has also waited for the file system's own journal.
+    void note_commit(size_t bytes, Duration took, bool is_direct = false) {
         since_small_write_ += took;
         fixed_cost_ = std::min(fixed_cost_, took);
         // Between large commits, a small one mostly waits for those of other journals on the same disk.
         small_in_a_row_ = bytes <= min_bytes_ / 8 ? small_in_a_row_ + 1 : 0;
         if (small_in_a_row_ > 8) fixed_cost_ += (took - fixed_cost_) / 16;
         if (bytes < bytes_ / 2) return;
-        const std::chrono::duration<double> target = kTransferTime + kFixedCostFactor * fixed_cost_;
+        const std::chrono::duration<double> target =
+            kTransferTime + kFixedCostFactor * fixed_cost_ * (is_direct ? 3 : 1);
         const double factor = std::min(target / std::max(took, Duration(1)), 4.0);
         const auto wanted = static_cast<size_t>(static_cast<double>(bytes) * factor);
         bytes_ = std::clamp((7 * bytes_ + wanted) / 8, min_bytes_, max_bytes_);

@@ -15,7 +15,6 @@ namespace {
 /// Collects the appends of one run.
 struct DirectEntryBuilder {
     JournalEntry entry;
-    std::string rest;
     bool is_empty = true;
 
     void add(const JournalEntry& append) {
@@ -26,8 +25,6 @@ struct DirectEntryBuilder {
         CHECK(append.segment_base == entry.segment_base, "a direct write goes to one segment");
         entry.offset = BatchView(append.batch).offset_end();
         entry.crc = extend_crc_by_batch(entry.crc, append.batch);
-        const size_t written = entry.written_to - std::min(entry.written_to, append.position);
-        rest += as_text(append.batch.subspan(std::min(written, append.batch.size())));
     }
 };
 
@@ -61,9 +58,8 @@ size_t encode_with_direct_runs(std::span<const std::byte> payload,
             write(before.first(before.size() - cursor.rest().size()));
         }
     }
-    for (DirectEntryBuilder& builder : builders) {
+    for (const DirectEntryBuilder& builder : builders) {
         CHECK(!builder.is_empty, "a run has batches in its group");
-        builder.entry.batch = as_bytes(builder.rest);
         write(as_bytes(encode_entry(builder.entry)));
     }
     return size;

@@ -14,11 +14,12 @@
 
 namespace ottla::storage {
 
-/// One log's direct write: whole blocks of its segment, ending within or with its batches of the group.
+/// One log's direct write: from the start of a block of its segment to the end of its batches in the group.
 struct DirectRun {
     uint64_t instance = 0;
     uint32_t written_from = 0;
     uint32_t written_to = 0;
+    size_t batch_bytes = 0;
 };
 
 /// One group at a time: `begin`, and if that gave any runs, `write` and `finish`.

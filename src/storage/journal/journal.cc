@@ -61,6 +61,7 @@ Journal::Journal(Runtime& runtime,
                id_,
                settings,
                *this),
+      sharer_(runtime, identity_.shared_writers, identity_.directory, id_, settings, *this),
       window_(settings.commit_window_bytes.value_or(settings.chunk_bytes / 4),
               settings.commit_window_bytes.value_or(settings.chunk_bytes)),
       wake_(runtime),
@@ -82,6 +83,7 @@ Task<Status> Journal::close() {
         if (!woken) break;
     }
     co_await pending_.stop();
+    co_await sharer_.stop();
     co_await files_.stop();
     if (error_) co_return std::unexpected(*error_);
     // Whatever of the files a crash leaves from here on, replay will not take it.
@@ -271,7 +273,7 @@ JournalGroup& Journal::open_group(size_t entry_bytes) {
         seal(*open_);
     }
     Chunk* chunk = chunks_.empty() ? nullptr : chunks_.back().get();
-    if (chunk == nullptr || !takes_next_group(*chunk, entry_bytes)) {
+    if (chunk == nullptr || !takes_next_group(*chunk, std::max(entry_bytes, expected_bytes_))) {
         chunk = &add_chunk(chunk_size_for(entry_bytes));
     }
     return begin_group(*chunk);
@@ -319,10 +321,12 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
 
 void Journal::note_append(JournalGroup& group, size_t bytes, Durability durability) {
     if (durability == Durability::relaxed) {
+        if (!std::exchange(group.has_relaxed, true)) wake_.notify_all();
         pending_.request(group);
     } else {
-        group.is_urgent = true;
-        window_.note_write(bytes);
+        group.has_synced = true;
+        if (!sharer_.request(group, bytes, latency())) group.is_urgent = true;
+        if (bytes <= max_small_bytes()) window_.note_small_write();
     }
     if (!may_defer(group)) wake_.notify_all();
 }
@@ -331,13 +335,23 @@ void Journal::entries_written(std::span<const GroupMark> marks) {
     if (!error_) listener_.entries_written(marks);
 }
 
+void Journal::entries_synced(std::span<const GroupMark> marks) {
+    if (!error_) listener_.entries_synced(marks);
+}
+
+void Journal::expect(size_t bytes) {
+    if (std::exchange(expected_bytes_, bytes) != 0) wake_.notify_all();
+}
+
+void Journal::hurry(uint64_t group) {
+    if (open_ != nullptr && open_->sequence <= group && !std::exchange(open_->is_urgent, true))
+        wake_.notify_all();
+}
+
 void Journal::lower_marks(uint64_t instance, Offset end) {
     pending_.lower_marks(instance, end);
-    for (JournalGroup* group : unwritten_) {
-        for (GroupMark& mark : group->marks) {
-            if (mark.instance == instance) mark.end = std::min(mark.end, end);
-        }
-    }
+    sharer_.lower_marks(instance, end);
+    for (JournalGroup* group : unwritten_) storage::lower_marks(group->marks, instance, end);
 }
 
 void Journal::effect_done(JournalGroup& group) {
@@ -379,7 +393,8 @@ void Journal::seal(JournalGroup& group) {
 
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
-    if (group.has_local_start || pending_.is_started()) header.version = kJournalVersion;
+    if (group.has_local_start || pending_.is_started()) header.version = kUnsharedJournalVersion;
+    if (sharer_.is_open()) header.version = kSharedJournalVersion;
     header.journal_id = id_;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;
@@ -393,12 +408,15 @@ GroupHeader Journal::header_of(JournalGroup& group) const {
 
 bool Journal::may_defer(const JournalGroup& group) const {
     return !group.is_urgent && !group.sealed && waiting_bytes_ < window_.bytes() &&
-           pending_.is_keeping_up() && !closing_ && !error_;
+           (!group.has_relaxed || pending_.is_keeping_up()) && !closing_ && !error_;
 }
 
 Task<> Journal::defer(const JournalGroup& group) {
-    const Instant due = progress_time_ + kRelaxedCommitInterval;
-    while (may_defer(group) && runtime_.now() < due) {
+    while (may_defer(group)) {
+        const Instant due =
+            progress_time_ + (group.has_relaxed ? relaxed_commit_interval(waiting_bytes_)
+                                                : shared_commit_interval(latency()));
+        if (runtime_.now() >= due) break;
         auto woken = wake_.wait();
         auto timeout = runtime_.sleep_until(due);
         co_await when_any(woken, timeout);
@@ -415,6 +433,7 @@ Task<> Journal::run() {
         }
         JournalGroup& group = *unwritten_.front();
         if (may_defer(group)) co_await defer(group);
+        while (expected_bytes_ != 0 && !group.sealed) (void)co_await wake_.wait();
         if (error_) break;
         if (!group.sealed) seal(group);
         const Instant begun = progress_time_ = runtime_.now();
@@ -437,9 +456,10 @@ Task<> Journal::run() {
         files_.needed_from(group.oldest_needed);
         const Duration took = runtime_.now() - begun;
         const Duration delay = group.has_replicated ? commit_delay(took) : Duration();
-        window_.note_commit(std::exchange(running_bytes_, 0), took);
+        note_duration(group, *written, took);
         commit_changed_.notify_all();
         pending_.note_commit();
+        sharer_.note_commit(group);
         listener_.group_took(*written, took);
         listener_.group_durable(group);
         advance_done();
@@ -449,6 +469,19 @@ Task<> Journal::run() {
     }
     running_ = false;
     progress_.notify_all();
+}
+
+void Journal::note_duration(const JournalGroup& group, size_t written, Duration took) {
+    const WritePath::Commit commit{
+        .bytes = std::exchange(running_bytes_, 0),
+        .direct_bytes = group.end - group.begin - written,
+        .took = took,
+        .is_full = group.entry_bytes() + waiting_bytes_ >= window_.bytes() / 4 * 3,
+        .is_zeroed = files_.is_in_zeroed_file()};
+    last_commit_time_ = took;
+    window_.note_commit(commit.bytes, took, commit.direct_bytes > 0);
+    path_.note_commit(commit, runtime_.now());
+    files_.may_zero(!has_backlog());
 }
 
 /// The groups behind it were planned as if it took its whole size in the file.
@@ -486,11 +519,8 @@ Task<Result<size_t>> Journal::write_with_direct_runs(JournalGroup& group,
                                                      std::vector<DirectRun> runs) {
     const std::span<const std::byte> whole(group.chunk->block->data() + group.begin,
                                            group.end - group.begin - group.padding);
-    size_t capacity = group.end - group.begin;
-    for (const GroupMark& mark : group.marks) {
-        if (std::ranges::count(runs, mark.instance, &DirectRun::instance) == 0) continue;
-        capacity = capacity + 2 * kJournalBlockBytes - mark.bytes;
-    }
+    size_t capacity = group.end - group.begin + kJournalBlockBytes;
+    for (const DirectRun& run : runs) capacity = capacity + kEntryHeaderBytes - run.batch_bytes;
     capacity = std::bit_ceil(capacity);
     if (!image_ || image_->capacity() < capacity || image_->is_shared()) {
         image_ = file_system_.write_block(capacity);
@@ -539,6 +569,7 @@ Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
 }
 
 Task<Status> Journal::wait_durable(uint64_t group) {
+    hurry(group);
     while (durable_through_ < group) {
         if (error_) co_return std::unexpected(*error_);
         CO_TRY_STATUS(co_await progress_.wait());

@@ -4,8 +4,9 @@
 // Journal: the write path of one shard in one log directory (DESIGN 7.2). Entries are placed in
 // chunk memory at once; a group is what gathered since the last write. One group at a time is on
 // its way: one direct write of whole blocks, one sync; what arrives meanwhile is the next group.
-// Large runs of one log's batches go to their segment instead, at the same time (direct_group.h).
-// Relaxed logs do not wait for any of that (pending_writer.h).
+// Under a backlog (write_path.h), large runs of one log's batches go to their segment instead, at the same time
+// (direct_group.h). Relaxed logs do not wait for any of that (pending_writer.h), nor do small writes on a slow
+// device (commit_sharer.h).
 //
 // Invariants: groups are written in order, N+1 only after N is synced; nothing is told to be
 // durable before that; after a failed write or sync the journal is dead (the error is kept, nothing
@@ -29,6 +30,7 @@
 #include "ottla/file.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
+#include "storage/journal/commit_sharer.h"
 #include "storage/journal/commit_window.h"
 #include "storage/journal/direct_group.h"
 #include "storage/journal/journal_files.h"
@@ -36,6 +38,7 @@
 #include "storage/journal/journal_memory.h"
 #include "storage/journal/pending_writer.h"
 #include "storage/journal/tail_policy.h"
+#include "storage/journal/write_path.h"
 
 namespace ottla::storage {
 
@@ -44,6 +47,8 @@ class JournalListener {
 public:
     /// The logs survive the process up to these marks, but not yet a power cut.
     virtual void entries_written(std::span<const GroupMark> marks) = 0;
+    /// The logs survive a power cut up to these marks, ahead of their group.
+    virtual void entries_synced(std::span<const GroupMark> marks) = 0;
     virtual void group_durable(const JournalGroup& group) = 0;
     /// Its write and sync, `bytes` long, took so long.
     virtual void group_took(size_t /*bytes*/, Duration /*took*/) {}
@@ -60,9 +65,10 @@ protected:
 struct JournalIdentity {
     std::string directory;
     Uuid directory_id;
+    SharedWriters& shared_writers;
 };
 
-class Journal final : private PendingWriter::Source {
+class Journal final : private PendingWriter::Source, private CommitSharer::Source {
 public:
     Journal(Runtime& runtime,
             FileSystem& files,
@@ -95,6 +101,9 @@ public:
     Place add_append(uint64_t instance, Offset segment_base, uint64_t position, size_t batch_bytes);
     /// The bytes that add_append takes at most.
     [[nodiscard]] size_t max_append_size(size_t batch_bytes) const;
+    /// Appends of so many bytes follow without waiting for anything, and should share a group. Until it is called
+    /// with 0, the open group is not committed.
+    void expect(size_t bytes);
     /// Any other entry. Counts one pending effect unless it is a declaration or an intent.
     JournalGroup& add_entry(const JournalEntry& entry);
     /// The batch of `add_append` is filled in, and the group is marked.
@@ -128,6 +137,17 @@ public:
     /// Of the entries whose commit has not begun, and how many those should be at most.
     [[nodiscard]] size_t waiting_bytes() const { return waiting_bytes_; }
     [[nodiscard]] const CommitWindow& window() const { return window_; }
+    /// The device is the limit, so logs that have `min_run_bytes` in a group write them directly.
+    [[nodiscard]] bool has_backlog() const {
+        return settings_.follows_device && path_.has_backlog(runtime_.now());
+    }
+    [[nodiscard]] size_t min_run_bytes() const { return path_.min_run_bytes(); }
+    /// A write up to this size gets short commits. Under a backlog, a client's full batch does not count as small.
+    [[nodiscard]] size_t max_small_bytes() const {
+        return has_backlog() ? kMaxSmallWriteBytes / 4 : kMaxSmallWriteBytes;
+    }
+    [[nodiscard]] Duration latency() const { return path_.latency(); }
+    [[nodiscard]] Duration last_commit_time() const { return last_commit_time_; }
     /// Of the entries whose commit is running.
     [[nodiscard]] size_t running_bytes() const { return running_bytes_; }
     /// When the last commit began, or an idle journal got an entry.
@@ -149,6 +169,8 @@ public:
     /// The instances that have batches in groups which are not durable.
     [[nodiscard]] std::vector<uint64_t> in_doubt() const;
 
+    /// Somebody waits for the groups up to this one, so their commit is not put off.
+    void hurry(uint64_t group) override;
     /// Waits until `group` is durable; an error when the journal died before.
     Task<Status> wait_durable(uint64_t group);
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -168,6 +190,7 @@ private:
     }
     [[nodiscard]] bool has_spare_space() const override { return files_.is_growing(); }
     void entries_written(std::span<const GroupMark> marks) override;
+    void entries_synced(std::span<const GroupMark> marks) override;
 
     [[nodiscard]] bool may_defer(const JournalGroup& group) const;
     Task<> defer(const JournalGroup& group);
@@ -195,6 +218,7 @@ private:
                                                 std::vector<DirectRun> runs);
     Task<Result<size_t>> write_when_possible(JournalGroup& group, GroupHeader header);
     Task<Status> write_blocks(JournalGroup& group, Buffer blocks);
+    void note_duration(const JournalGroup& group, size_t written, Duration took);
     void note_saved(const JournalGroup& group, size_t bytes);
 
     Runtime& runtime_;
@@ -206,9 +230,13 @@ private:
     JournalFiles files_;
     const uint64_t id_;
     PendingWriter pending_;
+    CommitSharer sharer_;
     CommitWindow window_;
+    WritePath path_{settings_.direct_write_min_bytes.value_or(0)};
+    Duration last_commit_time_{};
     size_t waiting_bytes_ = 0;
     size_t running_bytes_ = 0;
+    size_t expected_bytes_ = 0;
     Instant progress_time_{};
 
     std::deque<std::unique_ptr<Chunk>> chunks_;

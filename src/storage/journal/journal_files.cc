@@ -19,14 +19,27 @@ namespace {
 constexpr size_t kFewestFiles = 3;
 /// Between two pieces of zeros, while there is time.
 constexpr Duration kZeroingPause = std::chrono::milliseconds(20);
+constexpr Duration kMaxZeroingPause = std::chrono::milliseconds(500);
 
-/// The next file is prepared from the middle of the current one, and should be ready at its last sixteenth.
+/// A journal that has made so many commits to blocks that were not zeroed is not idle.
+constexpr uint64_t kMaxUnzeroedGroups = 32;
+
+/// The next file is prepared from an eighth of the current one, and should be ready at three quarters.
 bool is_zeroing_ahead(uint64_t zeroed, uint64_t to_zero, uint64_t used, uint64_t file_bytes) {
     constexpr uint64_t kParts = 1024;
-    const uint64_t due = kParts / 2 + zeroed * (kParts * 7 / 16) / to_zero;
+    const uint64_t due = kParts / 8 + zeroed * (kParts * 5 / 8) / to_zero;
     return used * kParts / file_bytes < due;
 }
 }  // namespace
+
+Chain zero_blocks(uint64_t bytes) {
+    const uint64_t piece = std::min(bytes, kZeroPieceBytes / 4);
+    const BlockRef zeros = make_block(piece, kDirectAlignment);
+    std::memset(zeros->data(), 0, piece);
+    Chain all;
+    while (all.size() < bytes) all.append(Buffer{zeros, 0, std::min(piece, bytes - all.size())});
+    return all;
+}
 
 JournalFiles::JournalFiles(Runtime& runtime,
                            FileSystem& files,
@@ -39,13 +52,23 @@ JournalFiles::JournalFiles(Runtime& runtime,
       gate_(runtime) {}
 
 uint64_t JournalFiles::bytes_of_next() const {
-    return growing_ ? settings_.journal_file_bytes : settings_.journal_first_file_bytes;
+    if (!growing_) return settings_.journal_first_file_bytes;
+    const size_t doublings = std::clamp<size_t>(live_.size() + free_.size(), 1, 8) - 1;
+    return std::min(settings_.journal_first_file_bytes << doublings, settings_.journal_file_bytes);
+}
+
+/// A file is left when less than a chunk remains.
+bool JournalFiles::is_zeroed(const Slot& slot) const {
+    return slot.written_bytes + settings_.chunk_bytes > slot.bytes;
 }
 
 uint64_t JournalFiles::planned_bytes(uint64_t sequence) const {
-    if (sequence <= 1) return settings_.journal_first_file_bytes;
-    const bool begun = !live_.empty() && live_.back()->sequence == sequence;
-    return begun ? live_.back()->bytes : bytes_of_next();
+    if (live_.empty() || live_.back()->sequence != sequence) {
+        if (sequence <= 1) return settings_.journal_first_file_bytes;
+        return growing_ && !free_.empty() ? free_.front()->bytes : bytes_of_next();
+    }
+    const bool has_better = growing_ && !free_.empty() && is_zeroed(*free_.front());
+    return has_better && !is_zeroed(*live_.back()) ? 0 : live_.back()->bytes;
 }
 
 bool JournalFiles::can_take(uint64_t sequence, uint64_t end, uint64_t synced_through) const {
@@ -116,42 +139,64 @@ Task<Result<std::unique_ptr<JournalFiles::Slot>>> JournalFiles::make_slot(uint64
 }
 
 Task<Status> JournalFiles::fill_slot(Slot& slot, bool zeroed) {
-    if (!zeroed) CO_TRY_STATUS(co_await slot.file->allocate(0, slot.bytes));
-    if (zeroed) CO_TRY_STATUS(co_await write_zeros(slot.path, slot.bytes));
+    CO_TRY_STATUS(co_await slot.file->allocate(0, slot.bytes));
+    if (zeroed) CO_TRY_STATUS(co_await write_zeros(slot));
     CO_TRY([[maybe_unused]] size_t synced, co_await slot.file->sync());
     co_return co_await files_.sync_directory(directory_);
 }
 
 /// Through a descriptor of the bulk lane, in pieces, so that the journal's own thread stays free; and no faster
 /// than the journal needs it, since each of its syncs waits behind the pieces that the disk has.
-Task<Status> JournalFiles::write_zeros(std::string path, uint64_t bytes) {
-    constexpr uint64_t kPiece = 256ULL * 1024;
-    OpenOptions options;
-    options.write = true;
-    options.direct = true;
-    CO_TRY(const std::unique_ptr<File> file, co_await files_.open(path, options));
-    const auto reserved = co_await file->allocate(0, bytes);
-    if (!reserved && reserved.error().code != ErrorCode::invalid_argument) CO_TRY_STATUS(reserved);
-    const BlockRef zeros = make_block(kPiece, kDirectAlignment);
-    std::memset(zeros->data(), 0, kPiece);
-    for (uint64_t at = 0; at < bytes && !gate_.is_closed(); at += kPiece) {
-        const Slot* const now = current();
-        if (at > 0 && now != nullptr && is_zeroing_ahead(at, bytes, now->used_bytes, now->bytes)) {
-            CO_TRY_STATUS(co_await runtime_.sleep_for(kZeroingPause));
-        }
-        Chain piece(Buffer{zeros, 0, std::min(kPiece, bytes - at)});
-        CO_TRY([[maybe_unused]] size_t written, co_await file->write(at, std::move(piece)));
+Task<Status> JournalFiles::write_zeros(Slot& slot) {
+    CO_TRY(const auto file, co_await files_.open(slot.path, {.write = true, .direct = true}));
+    Duration fastest = kMaxZeroingPause;
+    while (slot.written_bytes < slot.bytes && may_zero_ && !gate_.is_closed()) {
+        const Slot& now = *current();
+        const bool has_time =
+            is_zeroing_ahead(slot.written_bytes, slot.bytes, now.used_bytes, now.bytes);
+        const Duration min_pause = is_zeroed(now) ? kZeroingPause : Duration();
+        const Instant began = runtime_.now();
+        const Chain piece = zero_blocks(
+            std::min((has_time ? 1 : 2) * kZeroPieceBytes, slot.bytes - slot.written_bytes));
+        CO_TRY_STATUS(co_await file->write(slot.written_bytes, piece));
+        slot.written_bytes += piece.size();
+        const Duration took = runtime_.now() - began;
+        fastest = std::min(fastest, took);
+        // If the device is queueing, commits to blocks that are not zeroed are the smaller harm.
+        if (!has_time && took <= 2 * fastest) continue;
+        // All shards together leave the device alone most of the time.
+        const Duration pause =
+            std::clamp<Duration>(4 * settings_.shards * took, min_pause, kMaxZeroingPause);
+        CO_TRY_STATUS(co_await runtime_.sleep_for(pause));
     }
     co_return Status();
 }
 
+bool JournalFiles::should_prepare(const Slot& slot) const {
+    if (preparing_ || gate_.is_closed()) return false;
+    if (!growing_)
+        return free_.empty() && live_.size() < kFewestFiles && slot.used_bytes > slot.bytes / 2;
+    if (!free_.empty()) return may_zero_ && !is_zeroed(*free_.front());
+    return slot.used_bytes > slot.bytes / 8 ||
+           (!is_zeroed(slot) && slot.last_group - slot.first_group >= kMaxUnzeroedGroups);
+}
+
+/// A failure shows again, and is reported, where the file is needed.
 Task<> JournalFiles::prepare() {
     const Gate::Pass pass = gate_.enter();
     if (!pass) co_return;
-    auto slot = co_await make_slot(bytes_of_next(), true);
+    if (free_.empty()) {
+        auto slot = co_await make_slot(bytes_of_next(), true);
+        if (slot) free_.push_back(*std::move(slot));
+    } else {
+        std::unique_ptr<Slot> slot = std::move(free_.front());
+        free_.erase(free_.begin());
+        // The first commit syncs the zeros. Without them the file is only slower, so they are not tried again.
+        const Status zeroed = co_await write_zeros(*slot);
+        if (!zeroed) slot->written_bytes = slot->bytes;
+        free_.push_back(std::move(slot));
+    }
     preparing_ = false;
-    // A failure shows again, and is reported, where the file is needed.
-    if (slot) free_.push_back(*std::move(slot));
 }
 
 JournalFiles::Slot* JournalFiles::take_free() {
@@ -185,8 +230,8 @@ Task<Result<File*>> JournalFiles::file_for(uint64_t sequence, uint64_t group, ui
                co_await slot->file->allocate(slot->bytes, end - slot->bytes));
         slot->bytes = end;
     }
-    const bool wanted = growing_ || live_.size() < kFewestFiles;
-    if (end > slot->bytes / 2 && free_.empty() && wanted && !preparing_ && !gate_.is_closed()) {
+    slot->written_bytes = std::max(slot->written_bytes, end);
+    if (should_prepare(*slot)) {
         preparing_ = true;
         runtime_.spawn(prepare());
     }

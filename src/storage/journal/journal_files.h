@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The files of one journal, in the order in which groups fill them. A file is made once, zeroed in
 // the background (a sync after a write into it then has no block map to update) and used again and
-// again; each use has a new file sequence, written in every group header.
+// again; each use has a new file sequence, written in every group header. A file that there was no time to zero, such
+// as the first, is left as soon as a zeroed one is ready. Sizes double, so that zeroing keeps ahead of the commits.
 //
 // While space is short (`may_grow(false)`) no large file is made: the journal goes round in the files
 // that it has, or in kFewestFiles small ones, which the reserve of disk_room.h pays for; `can_take`
@@ -27,6 +28,10 @@
 
 namespace ottla::storage {
 
+inline constexpr uint64_t kZeroPieceBytes = 256ULL * 1024;
+/// For a direct write.
+Chain zero_blocks(uint64_t bytes);
+
 class JournalFiles {
 public:
     JournalFiles(Runtime& runtime,
@@ -42,6 +47,11 @@ public:
     /// Is there space for large files? At first there is not.
     void may_grow(bool yes) { growing_ = yes; }
     [[nodiscard]] bool is_growing() const { return growing_; }
+    /// Has the device bandwidth to spare for zeros?
+    void may_zero(bool yes) { may_zero_ = yes; }
+    [[nodiscard]] bool is_in_zeroed_file() const {
+        return !live_.empty() && is_zeroed(*live_.back());
+    }
     /// Will file `sequence` be there, as long as `end`, without taking space that is short? The next
     /// group gives back files whose groups end at `synced_through` or before.
     [[nodiscard]] bool can_take(uint64_t sequence, uint64_t end, uint64_t synced_through) const;
@@ -72,12 +82,16 @@ private:
         uint64_t first_group = 0;
         uint64_t last_group = 0;
         uint64_t used_bytes = 0;
+        /// Up to here its blocks have been written, with groups or zeros.
+        uint64_t written_bytes = 0;
     };
 
     size_t take_number();
     Task<Result<std::unique_ptr<Slot>>> make_slot(uint64_t bytes, bool zeroed);
     Task<Status> fill_slot(Slot& slot, bool zeroed);
-    Task<Status> write_zeros(std::string path, uint64_t bytes);
+    Task<Status> write_zeros(Slot& slot);
+    [[nodiscard]] bool is_zeroed(const Slot& slot) const;
+    [[nodiscard]] bool should_prepare(const Slot& slot) const;
     Task<> prepare();
     Slot* take_free();
     [[nodiscard]] uint64_t bytes_of_next() const;
@@ -95,6 +109,7 @@ private:
     std::vector<Number> numbers_;
     uint64_t recorded_ = 0;
     bool growing_ = false;
+    bool may_zero_ = true;
     bool preparing_ = false;
     Gate gate_;
 };

@@ -9,7 +9,8 @@
 //           24 file sequence u64  how often this journal had changed files
 //           32 group sequence u64 one more than the group before
 //           40 previous crc u32   of the group before: N+1 is issued after N is synced, names it
-//           44 version u16        2, or 3 with a local_start entry or a pending file; 0 in version 1, whose readers take more for a wrong shard
+//           44 version u16        2; 3 with a local_start entry or a pending file; 4 with a shared commit file;
+//                                 0 in version 1, whose readers take more for a wrong shard
 //           46 shard u16
 //           48 oldest needed u64  replay starts at this group
 //           56 directory id 16
@@ -36,8 +37,8 @@
 //               segment may hold bytes behind the end that the journal knows
 //     direct    end offset i64 | segment base i64 | position u32 | written from u32 | written to u32 |
 //               crc u32 | rest. The log's batches of this group, in place of their append entries: they
-//               lie in the segment from `position` on, and the write covered the whole blocks from
-//               `written from` to `written to`. `rest` is what follows that. The CRC-32C covers the batches.
+//               lie in the segment from `position` on, and the write covered `written from` to
+//               `written to`. `rest` is what follows that, and is empty since 0.4.0. The CRC-32C covers the batches.
 //
 // Version 1 has no intent and direct entries and no padding.
 // All numbers are big-endian. Every size is checked before use; errors are `corrupt`.
@@ -55,7 +56,9 @@
 
 namespace ottla::storage {
 
-inline constexpr uint16_t kJournalVersion = 3;
+inline constexpr uint16_t kSharedJournalVersion = 4;
+inline constexpr uint16_t kJournalVersion = kSharedJournalVersion;
+inline constexpr uint16_t kUnsharedJournalVersion = 3;
 /// Of a group that needs nothing newer, so that a node without tiered or relaxed logs can go back to an older release.
 inline constexpr uint16_t kUntieredJournalVersion = 2;
 inline constexpr size_t kJournalBlockBytes = 4096;

@@ -13,6 +13,7 @@
 // pure
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -31,7 +32,15 @@ struct GroupMark {
     Offset end{0};
     /// Of its batches in the group.
     size_t bytes = 0;
+    /// Of those, what was sent to a shared commit.
+    size_t shared_bytes = 0;
 };
+
+inline void lower_marks(std::vector<GroupMark>& marks, uint64_t instance, Offset end) {
+    for (GroupMark& mark : marks) {
+        if (mark.instance == instance) mark.end = std::min(mark.end, end);
+    }
+}
 
 struct JournalGroup {
     uint64_t sequence = 0;
@@ -48,8 +57,13 @@ struct JournalGroup {
     size_t reserve_bytes = 0;
     /// It has records that a follower fetched.
     bool has_replicated = false;
-    /// It has more than batches of relaxed logs, so a request may wait for its commit.
+    /// Somebody may wait for its own commit.
     bool is_urgent = false;
+    /// It has batches of logs with that durability.
+    bool has_relaxed = false;
+    bool has_synced = false;
+    /// Some of its entries were sent to a shared commit (commit_sharer.h).
+    bool is_shared = false;
     bool has_local_start = false;
     bool sealed = false;
     bool durable = false;

@@ -403,6 +403,8 @@ private:
         } else if (const auto owner = parse_pending_file(name)) {
             of(*owner).chain.pending_path = path;
             found.paths.push_back(path);
+        } else if (name == kSharedCommitFile) {
+            found.paths.push_back(path);
         } else if (name.starts_with(kRetiredPrefix)) {
             const std::string_view digits = std::string_view(name).substr(kRetiredPrefix.size());
             const auto shard = whole_number<uint32_t>(digits);

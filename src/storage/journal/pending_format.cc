@@ -15,24 +15,24 @@ namespace {
 constexpr uint64_t kPendingMagic = 0x4f54544c41503031;
 constexpr size_t kPendingCrcEnd = 12;
 
-std::optional<PendingPiece> parse_piece(const Buffer& file, size_t position, uint64_t journal_id) {
+}  // namespace
+
+std::optional<PendingPiece> parse_pending_piece(const Buffer& file, size_t position) {
     const std::byte* const at = file.data() + position;
-    if (load_be<uint64_t>(at) != kPendingMagic || load_be<uint64_t>(at + 16) != journal_id)
+    if (position + kPendingHeaderBytes > file.size() || load_be<uint64_t>(at) != kPendingMagic)
         return std::nullopt;
     const size_t size = kPendingHeaderBytes + load_be<uint32_t>(at + 12);
     if (size > file.size() - position) return std::nullopt;
     Buffer bytes = file.slice(position, size);
     if (crc32c(0, bytes.span().subspan(kPendingCrcEnd)) != load_be<uint32_t>(at + 8))
         return std::nullopt;
-    return PendingPiece{{.journal_id = journal_id,
+    return PendingPiece{{.journal_id = load_be<uint64_t>(at + 16),
                          .group = load_be<uint64_t>(at + 24),
                          .offset = load_be<uint32_t>(at + 32),
                          .previous_bytes = load_be<uint32_t>(at + 36)},
                         position,
                         std::move(bytes)};
 }
-
-}  // namespace
 
 Buffer encode_pending_header(const PendingHeader& header, std::span<const std::byte> entries) {
     BlockRef block = make_block(kPendingHeaderBytes);
@@ -53,7 +53,8 @@ std::vector<PendingPiece> find_pending_pieces(const Buffer& file,
                                               uint64_t newest_group) {
     std::map<std::pair<uint64_t, size_t>, PendingPiece> intact;
     for (size_t position = 0; position + kPendingHeaderBytes <= file.size();) {
-        const std::optional<PendingPiece> piece = parse_piece(file, position, journal_id);
+        const bool is_own = load_be<uint64_t>(file.data() + position + 16) == journal_id;
+        const auto piece = is_own ? parse_pending_piece(file, position) : std::nullopt;
         position += piece ? round_up_to_block(piece->bytes.size()) : kJournalBlockBytes;
         if (piece) intact.try_emplace({piece->header.group, piece->header.offset}, *piece);
     }

@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -47,6 +48,9 @@ struct PendingPiece {
 
 /// The batches in `entries` have valid CRCs.
 Buffer encode_pending_header(const PendingHeader& header, std::span<const std::byte> entries);
+
+/// Nothing if no intact piece begins at `position`.
+std::optional<PendingPiece> parse_pending_piece(const Buffer& file, size_t position);
 
 /// The pieces of `file` that continue a journal without a gap, in order. They start with those of its newest group,
 /// unless that is known to have been durable. A gap is no error: a power cut may leave any of the pieces.

@@ -1,16 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/journal/pending_replay.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 
+#include "storage/journal/shared_format.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
+namespace {
 
-Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(FileSystem& files,
-                                                               const JournalChain& chain) {
+std::unexpected<Error> shared_file_error(const std::string& directory, std::string_view why) {
+    return fail(
+        ErrorCode::corrupt,
+        fmt::format(
+            "{}: {}: acknowledged records may be missing; restore the directory, or replace this "
+            "file with an empty one to continue without them",
+            join_path(directory, kSharedCommitFile), why));
+}
+
+std::pair<uint64_t, size_t> end_of(const std::vector<PendingPiece>& pieces) {
+    if (pieces.empty()) return {};
+    return {pieces.back().header.group,
+            pieces.back().header.offset + pieces.back().entries().size()};
+}
+
+Task<Result<std::vector<PendingPiece>>> recover_pending_file(FileSystem& files,
+                                                             const JournalChain& chain) {
     if (chain.pending_path.empty()) co_return std::vector<PendingPiece>();
     CO_TRY(auto file, co_await files.open(chain.pending_path, {.write = true}));
     const size_t size = std::min<uint64_t>(file->opened_size(), kMaxPendingFileBytes);
@@ -27,6 +46,37 @@ Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(FileSystem& files
     file.reset();
     CO_TRY_STATUS(co_await files.sync_directory(parent_path(chain.pending_path)));
     co_return pieces;
+}
+
+}  // namespace
+
+Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
+    FileSystem& files, std::string directory, std::span<const JournalChain> chains) {
+    const auto has_shared = [](const JournalChain& chain) {
+        return chain.groups.back().header.version >= kSharedJournalVersion;
+    };
+    if (std::ranges::none_of(chains, has_shared)) co_return std::vector<PendingPiece>();
+    const std::string path = join_path(directory, kSharedCommitFile);
+    const Result<Buffer> bytes = co_await read_file(files, path, kMaxSharedFileBytes);
+    if (!bytes && bytes.error().code == ErrorCode::not_found)
+        co_return shared_file_error(directory, "the file is missing");
+    CO_TRY_STATUS(bytes);
+    if (bytes->empty()) co_return std::vector<PendingPiece>();
+    Result<SharedContents> contents = parse_shared_file(*bytes);
+    if (!contents) co_return shared_file_error(directory, contents.error().detail);
+    // The newest commit may be in the page cache only.
+    CO_TRY(const auto file, co_await files.open(path, {.write = true}));
+    CO_TRY_STATUS(co_await file->write_and_sync(contents->newest_position, contents->newest));
+    co_return std::move(contents->pieces);
+}
+
+Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(
+    FileSystem& files, const JournalChain& chain, std::span<const PendingPiece> shared) {
+    auto synced = find_shared_pieces(shared, chain.journal_id, chain.groups.back().header.sequence);
+    if (!synced)
+        co_return shared_file_error(parent_path(chain.paths.front()), synced.error().detail);
+    CO_TRY(std::vector<PendingPiece> written, co_await recover_pending_file(files, chain));
+    co_return std::move(end_of(written) > end_of(*synced) ? written : *synced);
 }
 
 Status append_pending_pieces(JournalChain& chain,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the pending file (pending_format.h) adds to a journal after a crash: the entries whose commit had not finished.
+// What the pending file (pending_format.h) and the shared commit file (shared_format.h) add to a journal after a
+// crash: the entries whose own commit had not finished.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +12,15 @@
 
 namespace ottla::storage {
 
-/// The pieces that continue `chain`. They are durable afterwards, since what one replay has applied, the next must
-/// find again.
-Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(FileSystem& files,
-                                                               const JournalChain& chain);
+/// The pieces of all journals in the shared commit file of `directory`, if one of `chains` has used it.
+Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(FileSystem& files,
+                                                              std::string directory,
+                                                              std::span<const JournalChain> chains);
+
+/// The pieces that continue `chain`, from whichever file has more. They are durable afterwards, since what one replay
+/// has applied, the next must find again.
+Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(
+    FileSystem& files, const JournalChain& chain, std::span<const PendingPiece> shared);
 
 /// Adds them to `chain` as further groups. Of its newest group only the batches of the `torn` logs are added, in
 /// place of their direct writes.

@@ -43,9 +43,7 @@ void PendingWriter::request(const JournalGroup& group) {
 }
 
 void PendingWriter::lower_marks(uint64_t instance, Offset end) {
-    for (GroupMark& mark : marks_) {
-        if (mark.instance == instance) mark.end = std::min(mark.end, end);
-    }
+    storage::lower_marks(marks_, instance, end);
 }
 
 /// It starts with a wait, so that the entries of one step are never copied in part.
@@ -61,6 +59,7 @@ Task<> PendingWriter::run() {
             if (group == nullptr) break;
             const bool is_copied = co_await copy(*group);
             is_blocked_ = !is_copied;
+            if (is_blocked_) source_.hurry(requested_group_);
         }
     }
 }

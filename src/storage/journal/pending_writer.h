@@ -31,6 +31,8 @@ public:
         [[nodiscard]] virtual const std::deque<JournalGroup*>& uncommitted() const = 0;
         [[nodiscard]] virtual bool has_spare_space() const = 0;
         virtual void entries_written(std::span<const GroupMark> marks) = 0;
+        /// The groups up to this one have to be committed without delay.
+        virtual void hurry(uint64_t group) = 0;
 
     protected:
         ~Source() = default;

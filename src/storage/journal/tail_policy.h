@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // TailPolicy: how much memory a journal keeps for readers, beyond the budget that its writes need (docs/adr/0043).
-// New pages cost CPU time, so the tail grows only for one of two reasons:
+// New pages cost CPU time, so the tail grows only for one of three reasons:
 //
+//   device     It is slow, so a read would take bandwidth that commits need. All records stay for kRetention.
 //   consumers  They were at the end of a log, and are falling behind or have paused. Each byte that is appended to it
 //              allows two bytes of tail, for kRetention. Chunks mix all logs and leave oldest first, so the tail
 //              keeps growing only if half of it is of use. Consumers that keep up need no more memory.
@@ -31,6 +32,8 @@ struct CaughtUp {
 class TailPolicy {
 public:
     static constexpr Duration kRetention = std::chrono::seconds(30);
+    /// The duration of a small commit.
+    static constexpr Duration kSlowDevice = std::chrono::microseconds(750);
     /// A consumer is expected back for this long: the default of max.poll.interval.ms.
     static constexpr Duration kConsumerTimeout = std::chrono::minutes(5);
     /// Smaller batches do not count, because their entries in the LogTail would add much to their size.

@@ -34,7 +34,7 @@ private:
 
 std::shared_ptr<Segment> as_local(SourcePtr source) {
     std::shared_ptr<Segment> segment = std::dynamic_pointer_cast<Segment>(std::move(source));
-    CHECK(segment != nullptr, "a LocalLogView has only local segments");
+    CHECK(segment != nullptr, "a LogView has only local segments");
     return segment;
 }
 

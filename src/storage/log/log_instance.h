@@ -13,7 +13,7 @@
 #include "storage/log/log_indexes.h"
 #include "storage/log/log_observer.h"
 #include "storage/read/log_reader.h"
-#include "storage/state/local_log_view.h"
+#include "storage/read/log_view.h"
 
 namespace ottla::storage {
 
@@ -44,7 +44,7 @@ public:
     [[nodiscard]] LogHost& host() const { return host_; }
     [[nodiscard]] DirectoryContext& directory() const { return state_.directory(); }
     [[nodiscard]] auto& state(this auto& self) { return self.state_; }
-    [[nodiscard]] const LocalLogView& view() const { return view_; }
+    [[nodiscard]] const LogView& view() const { return view_; }
     [[nodiscard]] LogFiles& files() { return files_; }
     [[nodiscard]] LogIndexes& indexes() { return indexes_; }
     [[nodiscard]] LogReader& reader() { return reader_; }
@@ -73,7 +73,7 @@ private:
     Gate users_;
     Budget shape_;
     LogState state_;
-    LocalLogView view_;
+    LogView view_;
     LogFiles files_;
     LogIndexes indexes_;
     LogReader reader_;

@@ -140,8 +140,8 @@ Task<std::optional<LogSlice>> ColdRead::map_verified() {
 
 Task<Result<LogSlice>> ColdRead::run() {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
-    fills_cache_ = can_send_file && log_.verified_ranges.is_shared(log_.view.instance(),
-                                                                   log_.directory.runtime().now());
+    fills_cache_ =
+        log_.verified_ranges.is_shared(log_.view.instance(), log_.directory.runtime().now());
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
         auto warm = log_.view.read_memory(wanted_);

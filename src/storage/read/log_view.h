@@ -13,6 +13,7 @@
 #include "storage/read/log_slice.h"
 #include "storage/segment/leader_epochs.h"
 #include "storage/segment/sealed_segment.h"
+#include "storage/state/log_state.h"
 
 namespace ottla::storage {
 
@@ -21,33 +22,35 @@ using SegmentSnapshot = std::vector<SealedSegment>;
 
 class LogView {
 public:
-    [[nodiscard]] virtual uint64_t instance() const = 0;
-    [[nodiscard]] virtual const std::string& path() const = 0;
+    explicit LogView(const LogState& log) : log_(log) {}
+
+    [[nodiscard]] uint64_t instance() const { return log_.identity().instance; }
+    [[nodiscard]] const std::string& path() const { return log_.identity().path; }
     /// Fails once the log is deleted or offline.
-    [[nodiscard]] virtual Status usable() const = 0;
-    [[nodiscard]] virtual Offset start() const = 0;
-    [[nodiscard]] virtual Offset end() const = 0;
+    [[nodiscard]] Status usable() const { return log_.usable(); }
+    [[nodiscard]] Offset start() const { return log_.ends().start(); }
+    [[nodiscard]] Offset end() const { return log_.ends().end(); }
     /// The epochs that batches are checked against. Null if they may be wrong themselves.
-    [[nodiscard]] virtual const LeaderEpochs* certain_epochs() const = 0;
+    [[nodiscard]] const LeaderEpochs* certain_epochs() const { return log_.epochs().certain(); }
 
     /// Rises whenever segments are added, removed, replaced or truncated.
-    [[nodiscard]] virtual uint64_t generation() const = 0;
+    [[nodiscard]] uint64_t generation() const { return log_.segments().generation(); }
     /// Rises with truncations only.
-    [[nodiscard]] virtual uint64_t cuts() const = 0;
+    [[nodiscard]] uint64_t cuts() const { return log_.segments().cuts(); }
     /// A compaction is renaming files, and the generation will rise soon.
-    [[nodiscard]] virtual bool is_swapping() const = 0;
+    [[nodiscard]] bool is_swapping() const { return log_.is_swapping(); }
     /// At least one.
-    [[nodiscard]] virtual size_t segment_count() const = 0;
+    [[nodiscard]] size_t segment_count() const { return log_.segments().size(); }
     /// Of the last segment whose base offset is at most `offset`, or else the first.
-    [[nodiscard]] virtual size_t index_of(Offset offset) const = 0;
-    [[nodiscard]] virtual SealedSegment segment(size_t index) const = 0;
+    [[nodiscard]] size_t index_of(Offset offset) const { return log_.segments().index_of(offset); }
+    [[nodiscard]] SealedSegment segment(size_t index) const { return log_.flushed_part(index); }
 
     /// The newest batches are in memory. This is where they begin, if there are any.
-    [[nodiscard]] virtual std::optional<Offset> memory_start() const = 0;
+    [[nodiscard]] std::optional<Offset> memory_start() const;
     /// The base offset of the first of them that ends at or after `offset`.
-    [[nodiscard]] virtual std::optional<Offset> next_in_memory(Offset offset) const = 0;
+    [[nodiscard]] std::optional<Offset> next_in_memory(Offset offset) const;
     /// would_block: the records are only in segments. offset_out_of_range: outside [start, end].
-    [[nodiscard]] virtual Result<LogSlice> read_memory(const Wanted& wanted) const = 0;
+    [[nodiscard]] Result<LogSlice> read_memory(const Wanted& wanted) const;
 
     /// The log has the offset, but only in a segment.
     [[nodiscard]] bool is_cold(Offset offset) const {
@@ -63,8 +66,8 @@ public:
         return segments;
     }
 
-protected:
-    ~LogView() = default;
+private:
+    const LogState& log_;
 };
 
 /// Loads the indexes and checksums of the view's segments, and rebuilds indexes that are corrupt.

@@ -15,6 +15,14 @@ namespace {
 /// Bounds the number of pieces.
 constexpr size_t kMinPieceCost = 64UZ * 1024;
 
+/// Returns what an earlier read has verified at `from`. If there is such a range, the log is being read again.
+std::optional<VerifiedRange> note_read(const ReadContext& log, Offset from) {
+    const Instant now = log.directory.runtime().now();
+    const auto earlier = log.verified_ranges.find(log.view.instance(), from, now).containing;
+    if (earlier) log.verified_ranges.note_reread(log.view.instance(), now);
+    return earlier;
+}
+
 }  // namespace
 
 struct ReadCache::Piece {
@@ -48,12 +56,9 @@ struct ReadCache::Piece {
     Offset next{0};
     uint64_t generation = 0;
     size_t early_bytes = 0;
-    size_t kept_bytes = 0;
     bool is_done = false;
     /// It is in `pieces_`. Fetches that already wait for a piece get it even if it is dropped.
     bool is_listed = true;
-    /// A reader has reached its end.
-    bool is_used = false;
     bool came_from_disk = false;
     bool is_in_page_cache = false;
 };
@@ -77,7 +82,7 @@ ReadCache::PiecePtr ReadCache::add(const ReadContext& log, Offset from) {
 
 ReadCache::Pieces::iterator ReadCache::drop(Pieces::iterator at) {
     CHECK(at != pieces_.end(), "a listed piece is in the cache");
-    charge(*at->second, 0, 0);
+    charge(*at->second, 0);
     at->second->is_listed = false;
     return pieces_.erase(at);
 }
@@ -86,20 +91,17 @@ void ReadCache::drop(const Piece& piece) {
     if (piece.is_listed) drop(pieces_.find(piece.start));
 }
 
-void ReadCache::charge(Piece& piece, size_t early_bytes, size_t kept_bytes) {
+void ReadCache::charge(Piece& piece, size_t early_bytes) {
     CHECK(piece.is_listed, "a piece that was dropped is not charged again");
-    CHECK(piece.early_bytes <= early_bytes_ && piece.kept_bytes <= kept_bytes_,
-          "the totals include every listed piece");
+    CHECK(piece.early_bytes <= early_bytes_, "the total includes every listed piece");
     early_bytes_ = early_bytes_ - std::exchange(piece.early_bytes, early_bytes) + early_bytes;
-    kept_bytes_ = kept_bytes_ - std::exchange(piece.kept_bytes, kept_bytes) + kept_bytes;
 }
 
 Task<Result<LogSlice>> ReadCache::read(const ReadContext& log, Wanted wanted) {
     const PiecePtr piece = find(log, wanted.from);
     if (!piece) co_return co_await read_missing(log, wanted);
-    // Without memory to keep pieces, only the page cache serves readers that drift apart.
-    const bool has_other_reader = piece->early_bytes == 0 || piece->done.has_waiters();
-    if (has_other_reader && wanted.can_send_file && directory_.settings().shared_read_bytes == 0)
+    // Readers that share a piece now will drift apart.
+    if (!piece->is_done && (piece->early_bytes == 0 || piece->done.has_waiters()))
         log.verified_ranges.note_reread(log.view.instance(), directory_.runtime().now());
     while (!piece->is_done) (void)co_await piece->done.wait();
     std::optional<LogSlice> slice;
@@ -110,77 +112,41 @@ Task<Result<LogSlice>> ReadCache::read(const ReadContext& log, Wanted wanted) {
     if (!piece->is_valid(log) || !log.view.usable() || wanted.from < log.view.start())
         co_return co_await read_missing(log, wanted);
     if (!slice) slice = select_batches(piece->batches, wanted);
-    const ReaderRole known =
-        readers_.find({log.view.instance(), wanted.from}).value_or(ReaderRole::alone);
-    advance(log, wanted, slice->next, piece->is_used ? ReaderRole::trailing : known, piece.get());
+    advance(log, wanted, slice->next, *piece);
     co_return *std::move(slice);
 }
 
 Task<Result<LogSlice>> ReadCache::read_missing(const ReadContext& log, Wanted wanted) {
-    const ReaderRole role = note_miss(log, wanted);
+    note_read(log, wanted.from);
     ColdRead reading(log, wanted);
     std::optional<LogSlice> mapped = co_await reading.map_verified();
-    if (mapped) {
-        advance(log, wanted, mapped->next, role, nullptr);
-        co_return *std::move(mapped);
-    }
+    if (mapped) co_return *std::move(mapped);
     const PiecePtr piece = add(log, wanted.from);
     Result<LogSlice> slice = co_await reading.run();
     piece->finish(log, reading, slice);
     if (piece->batches.empty()) drop(*piece);
     if (slice) {
-        advance(log, wanted, slice->next, role, piece.get());
+        advance(log, wanted, slice->next, *piece);
     } else {
         reading.report_unreadable(slice.error());
     }
     co_return slice;
 }
 
-ReaderRole ReadCache::note_miss(const ReadContext& log, const Wanted& wanted) {
-    const ReadPosition at{log.view.instance(), wanted.from};
-    const Instant now = directory_.runtime().now();
-    const ReaderRole known = readers_.find(at).value_or(ReaderRole::alone);
-    if (!log.verified_ranges.find(at.instance, at.offset, now).containing) return known;
-    const bool can_share = directory_.settings().shared_read_bytes != 0 &&
-                           (known == ReaderRole::trailing || readers_.has_reader_after(at)) &&
-                           !log.verified_ranges.is_shared(at.instance, now);
-    if (can_share && known != ReaderRole::distant) return ReaderRole::trailing;
-    if (wanted.can_send_file) log.verified_ranges.note_reread(at.instance, now);
-    return ReaderRole::distant;
-}
-
-void ReadCache::advance(
-    const ReadContext& log, const Wanted& wanted, Offset next, ReaderRole role, Piece* piece) {
-    if (next == wanted.from) return;
-    const uint64_t instance = log.view.instance();
-    const Instant now = directory_.runtime().now();
-    const bool is_sequential = readers_.find({instance, wanted.from}).has_value();
-    const bool continues = next < wanted.upper && log.view.is_cold(next);
-    readers_.remove({instance, wanted.from});
-    if (continues) readers_.add({instance, next}, role, now);
-
-    const std::optional<Offset> needed = readers_.first_needed(instance, now);
-    const ReadPosition end{instance, needed.value_or(log.view.end())};
-    for (auto at = pieces_.lower_bound({instance, Offset{0}});
-         at != pieces_.end() && at->first < end;) {
-        at = at->second->is_used && at->second->next <= end.offset ? drop(at) : std::next(at);
-    }
-    if (piece == nullptr) return;
-    if (next >= piece->next && !std::exchange(piece->is_used, true)) keep_if_needed(*piece, needed);
-    if (continues && is_sequential && piece->came_from_disk) {
-        // The rest of the budget is for the partitions of fetches that are already running.
-        read_early(log, wanted.continued_at(next), directory_.settings().read_ahead_bytes / 4 * 3);
-    }
-}
-
-void ReadCache::keep_if_needed(Piece& piece, std::optional<Offset> needed) {
-    if (!piece.is_listed) return;
-    if (!needed || *needed >= piece.next || piece.is_in_page_cache) return drop(piece);
-    CHECK(piece.is_done && !piece.batches.empty(), "only pieces with records are kept");
-    charge(piece, 0, piece.cost());
-    if (kept_bytes_ <= directory_.settings().shared_read_bytes) return;
-    readers_.leave_behind({piece.start.instance, piece.next});
+void ReadCache::advance(const ReadContext& log,
+                        const Wanted& wanted,
+                        Offset next,
+                        const Piece& piece) {
+    if (next == wanted.from || next < piece.next) return;
     drop(piece);
+    const bool is_sequential =
+        log.verified_ranges
+            .find(piece.start.instance, piece.start.offset, directory_.runtime().now())
+            .preceding.has_value();
+    if (!is_sequential || !piece.came_from_disk || next >= wanted.upper || !log.view.is_cold(next))
+        return;
+    // The rest of the budget is for the partitions of fetches that are already running.
+    read_early(log, wanted.continued_at(next), directory_.settings().read_ahead_bytes / 4 * 3);
 }
 
 void ReadCache::prefetch(const ReadContext& log, const Wanted& wanted) {
@@ -191,17 +157,10 @@ void ReadCache::read_early(const ReadContext& log, const Wanted& wanted, size_t 
     // A read may take a whole block of the pool, however little it returns.
     const size_t cost = std::max(wanted.max_bytes, kHugePageBytes);
     if (early_bytes_ + cost > budget || find(log, wanted.from)) return;
-    const ReadPosition at{log.view.instance(), wanted.from};
-    const Instant now = directory_.runtime().now();
-    if (const auto range = log.verified_ranges.find(at.instance, at.offset, now).containing) {
-        if (wanted.can_send_file && range->is_cached) return;
-        // The fetch itself will find the piece, so the miss is noted here.
-        const ReaderRole role = note_miss(log, wanted);
-        readers_.remove(at);
-        readers_.add(at, role, now);
-    }
+    const std::optional<VerifiedRange> earlier = note_read(log, wanted.from);
+    if (earlier && earlier->is_cached && wanted.can_send_file) return;
     const PiecePtr piece = add(log, wanted.from);
-    charge(*piece, cost, 0);
+    charge(*piece, cost);
     directory_.runtime().spawn(fill_early(log, wanted, piece));
 }
 
@@ -214,18 +173,16 @@ Task<> ReadCache::fill_early(const ReadContext& log, Wanted wanted, PiecePtr pie
     if (in_directory && in_log) slice = co_await reading.run();
     piece->finish(log, reading, slice);
     if (piece->batches.empty()) drop(*piece);
-    if (piece->is_listed) charge(*piece, piece->cost(), 0);
+    if (piece->is_listed) charge(*piece, piece->cost());
     if (early_bytes_ > directory_.settings().read_ahead_bytes) drop(*piece);
 }
 
 void ReadCache::drop_stale() {
     const Instant now = directory_.runtime().now();
     const Duration lifetime = directory_.settings().checkpoint_interval;
-    readers_.expire(now, lifetime);
     for (auto at = pieces_.begin(); at != pieces_.end();) {
         const Piece& piece = *at->second;
         const bool is_stale = piece.is_done && now - piece.since >= lifetime;
-        if (is_stale && piece.is_used) readers_.leave_behind({piece.start.instance, piece.next});
         at = is_stale ? drop(at) : std::next(at);
     }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // ReadCache: the reads from segment files that fetches need, for all logs of a directory (docs/adr/0043). A piece is the
-// result of one ColdRead. Every fetch that wants it while it is being read or kept shares it, cut to its own limits.
-//
-//   read early  for a sequential reader's next fetch, or for a later partition of this fetch   read_ahead_bytes
-//   kept        after its first use, until the readers that trail have passed it               shared_read_bytes
+// result of one ColdRead. Every fetch that wants it before it is used up shares it, cut to its own limits. A piece is read
+// early for the next fetch of a sequential reader, or for a later partition of a fetch, within read_ahead_bytes.
+// Nothing is kept after its use: records that are read again go to the page cache (verified_ranges.h).
 //
 // Invariants: a piece is served only in the generation of the log's segments in which it was read. A finished piece is
 // charged with the whole block that it holds, and dropped if that exceeds its budget. A read that a fetch starts for
@@ -13,10 +12,8 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <optional>
 
 #include "storage/read/read_context.h"
-#include "storage/read/reader_positions.h"
 
 namespace ottla::storage {
 
@@ -29,9 +26,14 @@ public:
     /// Starts to read what a running fetch is about to ask for, if the budget allows.
     void prefetch(const ReadContext& log, const Wanted& wanted);
     void drop_stale();
-    [[nodiscard]] size_t memory_bytes() const { return early_bytes_ + kept_bytes_; }
+    [[nodiscard]] size_t memory_bytes() const { return early_bytes_; }
 
 private:
+    struct ReadPosition {
+        uint64_t instance = 0;
+        Offset offset{0};
+        auto operator<=>(const ReadPosition&) const = default;
+    };
     struct Piece;
     using PiecePtr = std::shared_ptr<Piece>;
     using Pieces = std::map<ReadPosition, PiecePtr>;
@@ -42,23 +44,17 @@ private:
     PiecePtr add(const ReadContext& log, Offset from);
     Pieces::iterator drop(Pieces::iterator at);
     void drop(const Piece& piece);
-    void charge(Piece& piece, size_t early_bytes, size_t kept_bytes);
+    void charge(Piece& piece, size_t early_bytes);
 
     void read_early(const ReadContext& log, const Wanted& wanted, size_t budget);
     Task<> fill_early(const ReadContext& log, Wanted wanted, PiecePtr piece);
     Task<Result<LogSlice>> read_missing(const ReadContext& log, Wanted wanted);
-    /// Notes a read that found no piece, and returns what that shows about its reader.
-    ReaderRole note_miss(const ReadContext& log, const Wanted& wanted);
-    /// The reader of `wanted` continues at `next`. `piece` is null if it was served from the page cache.
-    void advance(
-        const ReadContext& log, const Wanted& wanted, Offset next, ReaderRole role, Piece* piece);
-    void keep_if_needed(Piece& piece, std::optional<Offset> needed);
+    /// The reader of `wanted` was served from `piece`, and continues at `next`.
+    void advance(const ReadContext& log, const Wanted& wanted, Offset next, const Piece& piece);
 
     DirectoryContext& directory_;
-    ReaderPositions readers_;
     Pieces pieces_;
     size_t early_bytes_ = 0;
-    size_t kept_bytes_ = 0;
 };
 
 }  // namespace ottla::storage

@@ -36,6 +36,7 @@ inline constexpr std::string_view kCleanerOffsetFile = "cleaner-offset-checkpoin
 /// Of journal files that nobody needs: removed when there is time.
 inline constexpr std::string_view kDroppedPrefix = ".ottla-dropped-";
 inline constexpr std::string_view kPendingPrefix = ".ottla-pending-";
+inline constexpr std::string_view kSharedCommitFile = ".ottla-commits";
 inline constexpr std::string_view kJournalPrefix = ".ottla-journal-";
 /// In the folder of a log that came from another directory (interrupted_moves.h).
 inline constexpr std::string_view kMovedFile = ".ottla-moved";

@@ -73,12 +73,17 @@ struct StorageSettings {
     /// A log with so many bytes in one journal group writes them to its segment instead (direct_writer.h).
     /// Nothing: never.
     std::optional<size_t> direct_write_min_bytes;
+    /// That happens only under a backlog, and the size rises if the device is short of operations (write_path.h).
+    bool follows_device = false;
+    /// Shards share their commits only on a device that is slower than this, and if a commit would have so many
+    /// appends on average (commit_sharer.h).
+    Duration shared_commit_min_latency = std::chrono::microseconds(500);
+    double shared_commit_min_appends = 1;
+    size_t shared_commit_file_bytes = 8UZ * 1024 * 1024;
     /// The most that a busy log reserves ahead of its direct writes.
     uint64_t direct_reserve_bytes = 16ULL * 1024 * 1024;
     /// For records that consumers are about to fetch from the disk (read_cache.h).
     size_t read_ahead_bytes = 0;
-    /// For records that one consumer has fetched from the disk and others are about to.
-    size_t shared_read_bytes = 0;
     /// Buffers of the segment reads that are in progress in one log directory. Further reads wait.
     size_t cold_read_bytes = 32UZ * 1024 * 1024;
     /// A verified range of this size or more is sent from the page cache (verified_ranges.h).

@@ -119,6 +119,10 @@ Task<Status> SegmentFile::write_and_sync(std::shared_ptr<File> direct,
                                          uint64_t position,
                                          Chain bytes,
                                          bool syncs) {
+    if (const size_t rest = bytes.size() % kDirectAlignment; rest != 0) {
+        has_tail_ = true;
+        bytes.append(Buffer::copy_of(std::string(kDirectAlignment - rest, '\0')));
+    }
     const FileOp::WriteMode mode{
         .then_sync = syncs, .staged = true, .syncs_only_itself = syncs && !file_.is_dirty()};
     const auto written = co_await direct->write(position, std::move(bytes), mode);

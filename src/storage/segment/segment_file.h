@@ -49,7 +49,8 @@ public:
     Task<Status> write(uint64_t position, Chain bytes);
     /// Writes whole blocks through `direct`, a descriptor of this file that bypasses the page cache.
     Task<Status> write_direct(std::shared_ptr<File> direct, uint64_t position, Chain bytes);
-    /// The same, and the whole file is durable afterwards. `syncs` is false only for a planted bug.
+    /// The same, but it pads the last block with zeros, and the whole file is durable afterwards.
+    /// `syncs` is false only for a planted bug.
     Task<Status> write_and_sync(std::shared_ptr<File> direct,
                                 uint64_t position,
                                 Chain bytes,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SegmentSource: where the bytes and the stored indexes of one segment are. Segment (segment.h) is the source in a log
-// directory. Another tier implements the virtual functions, and shares the readers of storage/read and the index cache.
+// directory. Another tier implements the virtual functions, and shares the index cache.
 //
 // A source is also the identity of a segment: after a truncation or a compaction, another one may have the same base offset.
 #pragma once

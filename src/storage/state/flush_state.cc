@@ -26,7 +26,6 @@ Chain part_of(const Chain& bytes, uint64_t skipped, uint64_t size) {
 
 namespace {
 
-constexpr uint64_t kMinDirectBytes = 64;
 constexpr uint64_t kSeveralSegments = UINT64_MAX / 2;
 
 /// The run ends at `run.end`, which may be inside its last batch.
@@ -105,32 +104,25 @@ std::optional<FlushRun> FlushState::run_through(const JournalGroup& group,
     run.begin = (head.position + written_part_) / block_bytes * block_bytes;
     run.direct_from = run.begin;
     for (run.base = head.position; run.base > run.begin; ++run.lead) {
-        if (next_ - run.lead == tail_.begin()) return std::nullopt;
+        if (next_ - run.lead == tail_.begin()) break;
         const TailBatch& before = tail_.at(next_ - run.lead - 1);
-        if (before.segment_base != head.segment_base || before.position_end() != run.base) {
-            return std::nullopt;
-        }
+        if (before.segment_base != head.segment_base || before.position_end() != run.base) break;
         run.base = before.position;
     }
-    uint64_t group_begin = UINT64_MAX;
     for (run.end = head.position; run.behind < tail_.end(); ++run.behind) {
         const TailBatch& next = tail_.at(run.behind);
         if (next.group->sequence > group.sequence) break;
         if (next.segment_base != head.segment_base || next.position != run.end) return std::nullopt;
-        if (next.group == &group) group_begin = std::min<uint64_t>(group_begin, next.position);
         run.end = next.position_end();
     }
-    run.end = run.end / block_bytes * block_bytes;
-    // With less, the direct entry could be larger than the appends that it replaces.
-    if (group_begin >= run.end || run.end - group_begin < kMinDirectBytes) return std::nullopt;
-    while (tail_.at(run.behind - 1).position >= run.end) --run.behind;
-    note_partial_batch(run, tail_);
+    if (run.behind == run.first || tail_.at(run.behind - 1).group != &group) return std::nullopt;
+    run.whole = run.behind;
     return run;
 }
 
 Chain FlushState::bytes_of(const FlushRun& run) const {
     Chain bytes = tail_.gather(run.first - run.lead, run.behind);
-    if (run.begin == run.base && bytes.size() == run.size()) return bytes;
+    if (run.begin <= run.base && bytes.size() == run.end - run.base) return bytes;
     return part_of(bytes, run.begin - run.base, run.size());
 }
 

@@ -18,7 +18,7 @@
 // is behind next().
 //
 // A run that is part of a journal group (`run_through`) is direct throughout: it starts at the block that the
-// file ends in, and writes the bytes that are there already once more.
+// file ends in, writes the bytes that are there already once more, and is padded with zeros, so it leaves no rest.
 //
 // Invariants: next() lies within the tail or at its end; only batches in front of it leave memory;
 // at most one run is under way, and what a truncation takes of it meanwhile does not count. pure
@@ -76,11 +76,11 @@ public:
 
     /// has_work(0) is true.
     [[nodiscard]] FlushRun next_run(const FlushRules& rules) const;
-    /// The whole blocks from the one that the file ends in to the last batch of `group`, which is about to be
-    /// committed. Nothing if memory lacks the start of that block, or the bytes are not all of one segment.
+    /// From the block that the file ends in to the last batch of `group`, which is about to be committed. Nothing if
+    /// the bytes are not all of one segment. If memory lacks the start of that block, `base` is after `begin`.
     [[nodiscard]] std::optional<FlushRun> run_through(const JournalGroup& group,
                                                       size_t block_bytes) const;
-    /// The bytes from `run.begin` to `run.end`.
+    /// The bytes from `run.begin` to `run.end` that are in memory.
     [[nodiscard]] Chain bytes_of(const FlushRun& run) const;
     void begin(const FlushRun& run);
     /// It failed: nothing of it counts.

@@ -254,7 +254,9 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
 }
 
 bool LogState::is_wanted(Offset base, size_t bytes) const {
-    if (bytes < TailPolicy::kMinBatchBytes || !consumed_) return false;
+    if (bytes < TailPolicy::kMinBatchBytes) return false;
+    if (directory_.journal().latency() >= TailPolicy::kSlowDevice) return true;
+    if (!consumed_) return false;
     const Offset memory_start = flush_.tail().empty() ? base : flush_.tail().front().base;
     return consumed_->is_falling_behind(memory_start, base, directory_.runtime().now());
 }

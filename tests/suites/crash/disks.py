@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 MEBIBYTE = 1 << 20
-SHUTDOWN = 0x8004587D  # EXT4_IOC_SHUTDOWN
+SHUTDOWN = 0x8004587D  # EXT4_IOC_SHUTDOWN, and the same for XFS
 NO_FLUSH = 2
 
 
@@ -48,13 +48,17 @@ class Disk:
         _run("umount", self.folder)
 
     def cut_off(self):
-        """From now on every access fails, and what was not synced will never reach the disk: a power cut that leaves
-        the processes alive."""
-        descriptor = os.open(self.folder, os.O_RDONLY)
-        try:
-            fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", NO_FLUSH))
-        finally:
-            os.close(descriptor)
+        cut_off(self.folder)
+
+
+def cut_off(folder):
+    """From now on every access fails, and what was not synced will never reach the disk: a power cut that leaves
+    the processes alive."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", NO_FLUSH))
+    finally:
+        os.close(descriptor)
 
 
 @contextlib.contextmanager

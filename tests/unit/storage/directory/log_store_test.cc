@@ -209,6 +209,7 @@ TEST(LogStore, AFlippedBitInTheMiddleOfTheJournalIsNamedAndNothingIsServed) {
 
 TEST(LogStore, ATornLastGroupIsDropped) {
     StoreBench bench;
+    bench.settings.journal_first_file_bytes = 1U << 20U;  // No second file is prepared.
     bench.settings.flush_delay = std::chrono::seconds(1000);
     bench.start();
     const Values wanted = append_some(bench, bench.create("t"), 10);

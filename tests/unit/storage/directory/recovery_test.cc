@@ -501,6 +501,7 @@ TEST(Log, ATruncationThatTheLogStartOvertakesCutsNothing) {
 
 TEST(Log, SegmentsGoOnlyAsFarAsTheDurableLogStart) {
     StoreBench bench(1, hasty_settings());
+    bench.settings.journal_first_file_bytes = 1U << 20U;  // No second file is prepared.
     bench.config.segment_bytes = 200;
     bench.start();
     Log& log = bench.create("t");

@@ -112,7 +112,7 @@ size_t settled_window(Duration fixed_cost, int64_t nanoseconds_per_byte) {
     window.note_commit(100, 1us);
     for (int i = 0; i < 300; ++i) {
         const size_t bytes = i < 150 || i % 2 == 0 ? 100 : window.bytes();
-        window.note_write(bytes);
+        window.note_small_write();
         window.note_commit(
             bytes, fixed_cost + Duration(static_cast<int64_t>(bytes) * nanoseconds_per_byte));
     }
@@ -130,7 +130,7 @@ TEST(CommitWindow, WaitingForOtherJournalsIsNoFixedCost) {
     CommitWindow window(1000, 100'000);
     window.note_commit(10, 100us);
     for (int i = 0; i < 100; ++i) {
-        window.note_write(10);
+        window.note_small_write();
         window.note_commit(10, 30ms);
         window.note_commit(window.bytes(), 40ms);
     }
@@ -140,10 +140,9 @@ TEST(CommitWindow, WaitingForOtherJournalsIsNoFixedCost) {
 TEST(CommitWindow, IsLargestWhileNoSmallWriteWaits) {
     CommitWindow window(1000, 100'000);
     window.note_commit(10, 1us);
-    window.note_write(10);
+    window.note_small_write();
     window.note_commit(100'000, 1s);
     EXPECT_LT(window.bytes(), 100'000U);
-    window.note_write(100'000);
     window.note_commit(100'000, 1s);
     EXPECT_EQ(window.bytes(), 100'000U);
 }

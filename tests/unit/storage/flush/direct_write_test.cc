@@ -255,7 +255,7 @@ TEST(DirectWrite, ATruncationInALaterSegmentKeepsTheLastBlockOfATruncatedOne) {
         writing.sent.pop_back();
     };
     writing.write_until_direct();
-    // One direct write. Its partial last block, with the end of the large batch, is in the journal.
+    // One direct write, whose last block has the end of the large batch and the small one.
     const size_t before = writing.direct_bytes;
     writing.send();
     writing.write(1, 10);
@@ -327,14 +327,17 @@ TEST(DirectWrite, ALogThatWritesLessOftenThanTheJournalChangesFilesStaysDirect) 
     EXPECT_GT(writing.direct_bytes, before);
 }
 
-TEST(DirectWrite, ALogWhoseLastBlockHasLeftMemoryUsesTheJournalAndComesBack) {
+TEST(DirectWrite, ALogWhoseLastBlockHasLeftMemoryReadsItFromTheFile) {
     DirectWriting writing;
     writing.write_until_direct();
     write_elsewhere(writing);
     const size_t before = writing.direct_bytes;
+    ASSERT_TRUE(writing.log->is_cold(writing.log->log_end() - 1));
     writing.write(1);
-    EXPECT_EQ(writing.direct_bytes, before);
-    writing.write_until_direct();
+    EXPECT_GT(writing.direct_bytes, before);
+    writing.power_cut(kNothingUnsynced);
+    writing.restart();
+    EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
 }
 
 }  // namespace

@@ -68,6 +68,7 @@ protected:
     static constexpr size_t kLogs = 300;
 
     ManyDeletions() {
+        bench.settings.journal_first_file_bytes = 1U << 20U;  // No second file is prepared.
         bench.start();
         for (size_t i = 0; i < kLogs; ++i) bench.create("t", static_cast<int32_t>(i));
         bench.clean_stop();

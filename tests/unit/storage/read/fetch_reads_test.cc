@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What fetches get besides a cold read: the read cache, verified ranges, and a hot tail that grows.
-// covers storage/read/read_cache storage/read/reader_positions storage/journal/tail_policy
+// covers storage/read/read_cache storage/journal/tail_policy
 #include <gtest/gtest.h>
 
 #include <array>
@@ -20,8 +20,7 @@ using namespace std::chrono_literals;
 constexpr size_t kFetchBytes = 300'000;
 
 struct Fetching : StoreBench {
-    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes, size_t shared_read_bytes = 0) {
-        settings.shared_read_bytes = shared_read_bytes;
+    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes) {
         settings.read_ahead_bytes = read_ahead_bytes;
         settings.max_tail_bytes = 8 * settings.chunk_budget_bytes;
         bench.disk().faults.cache_miss = 0;
@@ -111,8 +110,7 @@ TEST(ReadAhead, WhatATruncationTookIsNotServed) {
 struct ColdLog : Fetching {
     static constexpr size_t kBytes = 300UZ * 30'000;
 
-    explicit ColdLog(size_t shared_read_bytes = 2 * kHugePageBytes)
-        : Fetching(4 * kHugePageBytes, shared_read_bytes) {
+    ColdLog() {
         bench.disk().faults.cache_bypass = 1'000'000;
         write(300);
         run_for(20s);
@@ -138,8 +136,8 @@ TEST(ReadCache, ConcurrentFetchesShareOneReadAndKeepTheirOwnLimits) {
     EXPECT_LT(cold.bytes_read(), 2 * kFetchBytes);
 }
 
-TEST(ReadCache, WithoutMemoryOfItsOwnConcurrentConsumersFillThePageCache) {
-    ColdLog cold(0);
+TEST(ReadCache, ConcurrentConsumersFillThePageCache) {
+    ColdLog cold;
     LogInstance& log = cold.log->instance();
     Runtime& runtime = log.directory().runtime();
     Offset next{0};
@@ -161,7 +159,7 @@ TEST(ReadCache, ConsumersThatTrailAnotherDoNotReadTheDiskAgain) {
     std::array<Offset, 3> next{Offset{0}, Offset{0}, Offset{0}};
     for (size_t round = 0; next.back() < cold.log->log_end(); ++round) {
         for (size_t i = 0; i < next.size() && i <= round; ++i)
-            next.at(i) = cold.fetch(next.at(i), ReadUse::fetch).next;
+            next.at(i) = cold.fetch(next.at(i)).next;
     }
     EXPECT_LT(cold.bytes_read(), ColdLog::kBytes * 7 / 4);
     EXPECT_EQ(cold.cached_bytes(), 0U);
@@ -176,20 +174,12 @@ TEST(ReadCache, KeepsNothingBehindASingleConsumer) {
     }
 }
 
-TEST(ReadCache, StaysInItsBudgetWhenAConsumerStopsAndIsEmptyLater) {
-    constexpr size_t kBudget = 4 * kFetchBytes;
-    ColdLog cold(kBudget);
-    Offset next = cold.fetch(Offset{0}).next;
-    next = cold.fetch(next).next;
-    cold.fetch(Offset{0});
-    size_t peak = 0;
-    for (int i = 0; i < 20; ++i) {
-        next = cold.fetch(next).next;
-        cold.run_for(20ms);
-        peak = std::max(peak, cold.cached_bytes());
+TEST(ReadCache, ConsumersThatStopInTheMiddleReadTheDiskTwiceInAllAndLeaveNothing) {
+    ColdLog cold;
+    for (int consumer = 0; consumer < 5; ++consumer) {
+        for (Offset next{0}; next < Offset{150};) next = cold.fetch(next).next;
     }
-    EXPECT_GT(peak, 3 * kFetchBytes);
-    EXPECT_LT(peak, kBudget + 2 * kFetchBytes);
+    EXPECT_LT(cold.bytes_read(), ColdLog::kBytes / 2 * 5 / 2);
     cold.run_for(2 * cold.settings.checkpoint_interval);
     EXPECT_EQ(cold.cached_bytes(), 0U);
 }
@@ -258,7 +248,7 @@ TEST(VerifiedRanges, AConsumerThatIsFollowedFillsThePageCacheUntilItIsAloneAgain
     EXPECT_TRUE(follower_reads_disk(third));
 }
 
-TEST(VerifiedRanges, OnlyConsumersThatCouldUseThePageCacheFillIt) {
+TEST(VerifiedRanges, ConsumersWithTlsFillThePageCacheAndInternalReadsDoNot) {
     for (const ReadUse use : {ReadUse::internal, ReadUse::fetch}) {
         Fetching fetching;
         fetching.bench.disk().faults.cache_bypass = 1'000'000;
@@ -267,7 +257,7 @@ TEST(VerifiedRanges, OnlyConsumersThatCouldUseThePageCacheFillIt) {
         const uint64_t one_read = fetching.bytes_read();
         fetching.fetch(Offset{0}, use);
         fetching.fetch(Offset{0});
-        EXPECT_EQ(fetching.bytes_read(), 3 * one_read);
+        EXPECT_EQ(fetching.bytes_read(), (use == ReadUse::fetch ? 2 : 3) * one_read);
     }
 }
 
@@ -315,6 +305,16 @@ TEST(HotTail, KeepsRecentRecordsForAConsumerThatHasPaused) {
     fetching.run_for(TailPolicy::kConsumerTimeout);
     fetching.write(300);
     EXPECT_LE(journal.memory_bytes(), fetching.settings.chunk_budget_bytes);
+}
+
+TEST(HotTail, KeepsRecentRecordsForANewConsumerIfTheDeviceIsSlow) {
+    Fetching fetching;
+    fetching.bench.disk().faults.sync = 2ms;
+    fetching.write(40, 'a', 100);
+    fetching.write(static_cast<int>(4 * fetching.settings.chunk_budget_bytes / 30'000));
+    EXPECT_FALSE(fetching.log->is_cold(Offset{0}));
+    fetching.run_for(TailPolicy::kRetention + 2 * fetching.settings.checkpoint_interval);
+    EXPECT_EQ(fetching.log->instance().directory().journal().memory_bytes(), 0U);
 }
 
 TEST(HotTail, DoesNotGrowForAConsumerThatKeepsUp) {

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "storage/state/local_log_view.h"
+#include "storage/read/log_view.h"
 
 #include <fmt/format.h>
 
 namespace ottla::storage {
 
-std::optional<Offset> LocalLogView::memory_start() const {
+std::optional<Offset> LogView::memory_start() const {
     const LogTail& tail = log_.flush().tail();
     return tail.empty() ? std::nullopt : std::optional(tail.front().base);
 }
 
-std::optional<Offset> LocalLogView::next_in_memory(Offset offset) const {
+std::optional<Offset> LogView::next_in_memory(Offset offset) const {
     const LogTail& tail = log_.flush().tail();
     const uint64_t number = tail.find(offset);
     return number == tail.end() ? std::nullopt : std::optional(tail.at(number).base);
 }
 
-Result<LogSlice> LocalLogView::read_memory(const Wanted& wanted) const {
+Result<LogSlice> LogView::read_memory(const Wanted& wanted) const {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted;
     TRY_STATUS(usable());
     if (from < start() || from > end()) {

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/journal/shared_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/journal/journal_files.h"
+#include "storage/journal/journal_format.h"
+#include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::storage {
+
+SharedWriter::SharedWriter(Ports ports,
+                           std::string path,
+                           const StorageSettings& settings,
+                           Gate& gate)
+    : ports_(ports),
+      path_(std::move(path)),
+      faults_(settings.faults),
+      ring_bytes_(std::min(settings.shared_commit_file_bytes, kMaxSharedFileBytes) -
+                  kJournalBlockBytes),
+      file_id_(ports.runtime.random()),
+      gate_(gate),
+      changed_(ports.runtime) {}
+
+Task<bool> SharedWriter::open() {
+    const Gate::Pass pass = gate_.enter();
+    while (pass && is_busy_ && file_ == nullptr) (void)co_await changed_.wait();
+    if (!pass || file_ != nullptr) co_return file_ != nullptr;
+    is_busy_ = true;
+    const Status created = co_await create();
+    if (!created && created.error().code != ErrorCode::already_exists)
+        (void)co_await remove_file(ports_.files, path_);
+    is_busy_ = false;
+    changed_.notify_all();
+    co_return created.has_value();
+}
+
+Task<Status> SharedWriter::create() {
+    const OpenOptions options{
+        .write = true, .create = true, .exclusive = true, .direct = true, .lane = IoLane::journal};
+    CO_TRY(std::unique_ptr<File> file, co_await ports_.files.open(path_, options));
+    CO_TRY_STATUS(co_await file->allocate(0, kJournalBlockBytes + ring_bytes_));
+    const Buffer header = encode_shared_file_header(file_id_);
+    CO_TRY_STATUS(co_await file->write(0, header));
+    for (uint64_t at = 0; at < ring_bytes_; at += kZeroPieceBytes) {
+        const Chain piece = zero_blocks(std::min(kZeroPieceBytes, ring_bytes_ - at));
+        CO_TRY_STATUS(co_await file->write(kJournalBlockBytes + at, piece));
+    }
+    CO_TRY_STATUS(co_await file->sync());
+    if (!faults_.planted("share-before-name"))
+        CO_TRY_STATUS(co_await ports_.files.sync_directory(parent_path(path_)));
+    file_ = std::move(file);
+    co_return Status();
+}
+
+/// A commit starts at most half a ring after the oldest needed one, and takes at most an eighth. So the commit after
+/// it still ends before that one, also if the end of the ring is skipped.
+bool SharedWriter::has_capacity(size_t bytes) const {
+    if (round_up_to_block(kSharedHeaderBytes + next_pieces_.size() + bytes) > ring_bytes_ / 8)
+        return false;
+    return needed_.empty() || next_.position - needed_.front().position <= ring_bytes_ / 2;
+}
+
+Task<bool> SharedWriter::commit(PendingHeader header, Buffer entries) {
+    const Gate::Pass pass = gate_.enter();
+    if (!pass || has_failed_ || !has_capacity(kPendingHeaderBytes + entries.size()))
+        co_return false;
+    CHECK(file_ != nullptr, "a journal shares its commits only after it has opened the file");
+    next_pieces_.append(encode_pending_header(header, entries.span()));
+    next_pieces_.append(std::move(entries));
+    next_.groups[header.journal_id] = header.group;
+    const uint64_t sequence = next_.sequence;
+    if (!std::exchange(is_busy_, true)) ports_.runtime.spawn(write_commits());
+    while (durable_through_ < sequence && !has_failed_) (void)co_await changed_.wait();
+    co_return durable_through_ >= sequence;
+}
+
+/// Those who wait for a commit keep the gate open.
+Task<> SharedWriter::write_commits() {
+    co_await ports_.runtime.yield();  // For the other pieces that have arrived.
+    while (!next_pieces_.empty() && !has_failed_) {
+        const uint64_t sequence = next_.sequence;
+        const uint64_t oldest = needed_.empty() ? sequence : needed_.front().sequence;
+        const Buffer blocks =
+            encode_shared_commit({file_id_, sequence, oldest}, std::exchange(next_pieces_, {}));
+        const uint64_t until_wrap = ring_bytes_ - next_.position % ring_bytes_;
+        if (blocks.size() > until_wrap) next_.position += until_wrap;
+        const uint64_t position = next_.position;
+        needed_.push_back(
+            std::exchange(next_, {.sequence = sequence + 1, .position = position + blocks.size()}));
+        CHECK(next_.position - needed_.front().position <= ring_bytes_,
+              "no needed commit is overwritten");
+        const bool syncs = !faults_.planted("share-without-sync");
+        const FileOp::WriteMode mode{.then_sync = syncs, .syncs_only_itself = syncs};
+        const auto written =
+            co_await file_->write(kJournalBlockBytes + position % ring_bytes_, blocks, mode);
+        has_failed_ = !written;
+        if (written) durable_through_ = sequence;
+        changed_.notify_all();
+    }
+    next_pieces_ = {};
+    is_busy_ = false;
+}
+
+Task<bool> SharedWriter::release(uint64_t journal_id, uint64_t group) {
+    released_[journal_id] = faults_.planted("release-uncommitted-pieces") ? UINT64_MAX : group;
+    const auto is_released = [this](const auto& newest) {
+        return newest.second <= released_[newest.first];
+    };
+    while (!needed_.empty() && std::ranges::all_of(needed_.front().groups, is_released))
+        needed_.pop_front();
+    co_return true;
+}
+
+SharedWriter& SharedWriters::of(const std::string& directory) {
+    if (const auto found = writers_.find(directory); found != writers_.end()) return found->second;
+    return writers_
+        .try_emplace(directory, ports_, join_path(directory, kSharedCommitFile), settings_, gate_)
+        .first->second;
+}
+
+Task<> SharedWriters::close() {
+    co_await gate_.close();
+    for (auto& [directory, writer] : writers_) writer.close_file();
+}
+
+}  // namespace ottla::storage

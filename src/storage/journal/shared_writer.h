@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// SharedWriter: commits the small writes of all shards in one log directory together, to the shared commit file
+// (shared_format.h). It belongs to one shard, and the journals reach it by messages (commit_sharer.h).
+//
+// Invariants: a commit is written only after the one before is synced, and overwrites nothing that this one calls
+// needed. No failure here is an error: a journal whose piece is refused commits it itself. After a failed commit,
+// every piece is refused.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "ottla/ports.h"
+#include "ottla/sync.h"
+#include "storage/journal/shared_format.h"
+#include "storage/segment/log_config.h"
+
+namespace ottla::storage {
+
+class SharedWriter {
+public:
+    SharedWriter(Ports ports, std::string path, const StorageSettings& settings, Gate& gate);
+
+    /// True once the file is durable. It stays until the directory is closed or replayed.
+    Task<bool> open();
+    /// True once the entries are durable, false if they are refused.
+    Task<bool> commit(PendingHeader header, Buffer entries);
+    /// The journal's own files have its groups up to `group`.
+    Task<bool> release(uint64_t journal_id, uint64_t group);
+    void close_file() { file_.reset(); }
+
+private:
+    /// The newest group of each journal id.
+    using Groups = std::map<uint64_t, uint64_t>;
+    struct Commit {
+        uint64_t sequence = 0;
+        /// It only rises, and counts modulo the size of the ring.
+        uint64_t position = 0;
+        Groups groups{};
+    };
+
+    Task<Status> create();
+    Task<> write_commits();
+    [[nodiscard]] bool has_capacity(size_t bytes) const;
+
+    Ports ports_;
+    const std::string path_;
+    const TestFaults faults_;
+    const uint64_t ring_bytes_;
+    const uint64_t file_id_;
+    Gate& gate_;
+    std::unique_ptr<File> file_;
+    std::deque<Commit> needed_;
+    Groups released_;
+    Commit next_{.sequence = 1};
+    Chain next_pieces_;
+    uint64_t durable_through_ = 0;
+    bool is_busy_ = false;
+    bool has_failed_ = false;
+    Event changed_;
+};
+
+/// The writers of a node. Only `shard` may be called from another shard.
+class SharedWriters {
+public:
+    SharedWriters(Ports ports, const StorageSettings& settings)
+        : ports_(ports), shard_(ports.runtime.shard()), settings_(settings), gate_(ports.runtime) {}
+
+    [[nodiscard]] ShardIndex shard() const { return shard_; }
+    SharedWriter& of(const std::string& directory);
+    /// Waits for the running commits. Later pieces are refused.
+    Task<> close();
+
+private:
+    Ports ports_;
+    const ShardIndex shard_;
+    const StorageSettings& settings_;
+    Gate gate_;
+    std::map<std::string, SharedWriter> writers_;
+};
+
+}  // namespace ottla::storage
