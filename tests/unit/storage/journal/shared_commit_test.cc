@@ -14,9 +14,13 @@ using namespace std::chrono_literals;
 
 /// Each shard has a log. After a restart, the first has them all.
 struct Sharing : StoreBench {
-    explicit Sharing(uint32_t shards, uint64_t seed = 1, Duration sync = 1ms)
+    explicit Sharing(uint32_t shards,
+                     uint64_t seed = 1,
+                     Duration sync = 1ms,
+                     TestFaults faults = {})
         : StoreBench(seed, small_settings(), shards) {
         settings.shards = shards;
+        settings.faults = faults;
         settings.flush_delay = 1s;
         settings.journal_first_file_bytes = settings.journal_file_bytes = 8UZ << 20U;
         settings.journal_limit_bytes = 32UZ << 20U;
@@ -115,6 +119,24 @@ TEST(SharedCommits, AfterAFailedOneTheJournalsCommitWithoutDelay) {
     sharing.crash();
     ASSERT_NO_FATAL_FAILURE(sharing.start());
     sharing.expect_all_acknowledged();
+}
+
+/// A group with an entry that is not shared takes long to commit. Are the records after it acknowledged meanwhile?
+bool overtakes_unshared_entry(TestFaults faults) {
+    Sharing sharing(2, 1, 1ms, faults);
+    sharing.write(1000);
+    sharing.bench.disk().faults.slow_under = join_path(kDirectory, kJournalPrefix);
+    sharing.create("other");
+    const Offset before = sharing.logs[0]->log_end();
+    sharing.write(100);
+    return sharing.logs[0]->durable_end() > before;
+}
+
+TEST(SharedCommits, WaitForEarlierEntriesThatOnlyTheJournalHas) {
+    EXPECT_FALSE(overtakes_unshared_entry({}));
+#ifdef OTTLA_PLANTED_BUGS
+    EXPECT_TRUE(overtakes_unshared_entry({.bug = "share-after-gap"}));
+#endif
 }
 
 TEST(SharedCommits, ACorruptOneBeforeTheNewestOrAMissingFileStopsTheStart) {
