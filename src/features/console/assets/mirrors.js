@@ -93,7 +93,9 @@ export function mirrorPage(page, name) {
     const report = await call("Mirrors", { name });
     partitions.update(report.partitions.sort((a, b) => Number(b.reason !== "") - Number(a.reason !== "")));
     groups.update(report.groups);
-    settings.replaceChildren(definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])));
+    settings.replaceChildren(
+      definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])),
+    );
     const lines = report.notes.map((text) => h("div", {}, text));
     notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "Not everything is being copied", ...lines)] : []));
   });
