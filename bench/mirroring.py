@@ -9,7 +9,6 @@ import argparse
 import contextlib
 import os
 import pathlib
-import re
 import signal
 import statistics
 import sys
@@ -29,6 +28,7 @@ from local_cluster import LocalCluster, wait_until  # noqa: E402
 from registry_client import cpu_seconds  # noqa: E402
 from wire import Wire  # noqa: E402
 
+MIRROR_MAKER_VERSION = "4.3.2"
 PARTITIONS = 4
 RECORD_BYTES = 1000
 COPIERS = ("ottla mirror", "MirrorMaker 2")
@@ -40,12 +40,13 @@ def mirror_maker_jars() -> pathlib.Path:
     pom = pom.replace("kafka_2.13", "connect-mirror").replace(
         "<dependencies>", "<dependencies><dependency><groupId>org.apache.kafka</groupId>" + extra
     )
-    folder = pathlib.Path(CACHE, "mirror-maker-" + re.findall("<kafka.version>(.*)<", pom)[0])
+    folder = pathlib.Path(CACHE, "mirror-maker-" + MIRROR_MAKER_VERSION)
     if not (folder / "done").exists():
         suite.install()
         folder.mkdir(exist_ok=True)
         (folder / "pom.xml").write_text(pom)
         goal = ["dependency:copy-dependencies", f"-DoutputDirectory={folder}"]
+        goal.append(f"-Dkafka.version={MIRROR_MAKER_VERSION}")
         run("mvn", "-q", "-B", "-f", str(folder / "pom.xml"), *goal, timeout=900)
         (folder / "done").touch()
     return folder
@@ -63,6 +64,7 @@ class MirrorMaker(Broker):
             "replication.factor=1",
             "replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
             "emit.heartbeats.enabled=false",
+            "plugin.discovery=service_load",
             "sync.topic.acls.enabled=false",
             f"tasks.max={min(os.cpu_count() or 1, PARTITIONS)}",
             "b.producer.batch.size=524288",
@@ -90,8 +92,12 @@ def copying(copier: str, source: Any) -> Iterator[list[Any]]:
         yield parts
 
 
+def client_of(cluster: Any) -> dict[str, Any]:
+    return {"bootstrap.servers": cluster.address, "log_level": 3}
+
+
 def fill(source: Any, count: int) -> None:
-    producer = kafka.Producer({"bootstrap.servers": source.address, "enable.idempotence": True, "linger.ms": 20})
+    producer = kafka.Producer(client_of(source) | {"enable.idempotence": True, "linger.ms": 20})
     value = os.urandom(RECORD_BYTES)
     for number in range(count):
         producer.produce("t", value, partition=number % PARTITIONS)
@@ -125,7 +131,7 @@ def measure_rate(copier: str, megabytes: int) -> str:
 
 
 def send_times(source: Any, stopping: threading.Event) -> None:
-    producer = kafka.Producer({"bootstrap.servers": source.address, "linger.ms": 0})
+    producer = kafka.Producer(client_of(source) | {"linger.ms": 0})
     while not stopping.wait(0.01):
         producer.produce("t", str(time.monotonic()))
     producer.flush()
@@ -136,7 +142,7 @@ def measure_lag(copier: str, round_trip_ms: int, seconds: int) -> str:
     with mirrors.behind_link(source, delay=round_trip_ms / 2000) as link, source, contextlib.ExitStack() as stack:
         mirrors.do(source, "topic create t")
         copy = stack.enter_context(copying(copier, link))[0]
-        consumer = kafka.Consumer({"bootstrap.servers": copy.address, "group.id": "lag", "enable.auto.commit": False})
+        consumer = kafka.Consumer(client_of(copy) | {"group.id": "lag", "enable.auto.commit": False})
         stack.callback(consumer.close)
         consumer.assign([kafka.TopicPartition("t", 0, 0)])
         sender = threading.Thread(target=send_times, args=(source, stopping))
@@ -164,7 +170,7 @@ def measure_failover(partitions: int) -> str:
         began, errors = time.monotonic(), []
         mirrors.do(copy, "mirror failover m --all-topics --execute")
         command = time.monotonic() - began
-        producer = kafka.Producer({"bootstrap.servers": copy.address})
+        producer = kafka.Producer(client_of(copy))
         producer.list_topics("t")
         for index in range(partitions):
             producer.produce("t", b"x", partition=index, on_delivery=lambda error, _: errors.append(error))
