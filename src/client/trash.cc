@@ -25,12 +25,12 @@ Status status_of(int16_t wire, const std::optional<std::string>& message) {
 
 Task<Result<DescribeLogDirsResponse>> request_trash(Client& client,
                                                     Endpoint address,
-                                                    Uuid held,
+                                                    protocol::DescribeLogDirsRequest request,
                                                     Instant deadline) {
     const Instant connected_by =
         std::min(deadline, client.runtime().now() + std::chrono::seconds(5));
     CO_TRY(Connection* const connection, co_await client.at(std::move(address), connected_by));
-    protocol::DescribeLogDirsRequest request{.ottla_trash = true, .ottla_hold_id = held};
+    request.ottla_trash = true;
     request.topics.emplace();
     CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
     CO_TRY_STATUS(status_of(response.error_code, {}));
@@ -41,6 +41,7 @@ Task<Result<DescribeLogDirsResponse>> request_trash(Client& client,
 }
 
 void add_response(TrashSurvey& survey, int32_t broker, const DescribeLogDirsResponse& response) {
+    if (survey.purge_backlog.empty()) survey.purge_backlog = response.ottla_purge_backlog;
     for (const auto& directory : response.results) {
         if (directory.error_code != 0)
             survey.gaps.push_back(
@@ -65,7 +66,9 @@ void add_response(TrashSurvey& survey, int32_t broker, const DescribeLogDirsResp
     }
 }
 
-Task<Result<TrashSurvey>> survey_once(Client& client, Uuid held, Instant deadline) {
+Task<Result<TrashSurvey>> survey_once(Client& client,
+                                      protocol::DescribeLogDirsRequest wanted,
+                                      Instant deadline) {
     CO_TRY(Connection* const first, co_await client.any(deadline));
     protocol::DescribeClusterRequest request;
     request.include_fenced_brokers = true;
@@ -81,7 +84,7 @@ Task<Result<TrashSurvey>> survey_once(Client& client, Uuid held, Instant deadlin
         }
         brokers.push_back(one.broker_id);
         requests.push_back(
-            request_trash(client, {one.host, static_cast<uint16_t>(one.port)}, held, deadline));
+            request_trash(client, {one.host, static_cast<uint16_t>(one.port)}, wanted, deadline));
     }
     const auto responses = co_await when_all(client.runtime(), std::move(requests));
     const bool has_any =
@@ -119,13 +122,18 @@ bool TrashedTopic::is_complete() const {
 Task<Result<TrashSurvey>> survey_trash(Client& client, Uuid held, Instant deadline) {
     Runtime& runtime = client.runtime();
     const Instant last_attempt = runtime.now() + (deadline - runtime.now()) / 2;
+    const protocol::DescribeLogDirsRequest wanted{.ottla_hold_id = held};
     while (true) {
-        CO_TRY(TrashSurvey survey, co_await survey_once(client, held, deadline));
+        CO_TRY(TrashSurvey survey, co_await survey_once(client, wanted, deadline));
         const bool is_busy =
             std::ranges::any_of(survey.topics, [](const auto& one) { return one.second.is_busy; });
         if (!is_busy || runtime.now() >= last_attempt) co_return survey;
         CO_TRY_STATUS(co_await runtime.sleep_for(std::chrono::milliseconds(100)));
     }
+}
+
+Task<Result<TrashSurvey>> survey_purge(Client& client, Uuid purged, Instant deadline) {
+    return survey_once(client, {.ottla_purged_id = purged}, deadline);
 }
 
 Task<Result<UndeleteResult>> undelete_topic(Client& client,

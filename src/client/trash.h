@@ -34,11 +34,15 @@ struct TrashSurvey {
     std::map<Uuid, TrashedTopic> topics;
     /// A sentence for each registered broker or log directory that could not be examined.
     std::vector<std::string> gaps;
+    /// Of `survey_purge`: what is left to do in the remote store.
+    std::string purge_backlog;
 };
 
 /// Unless `held` is zero, only that topic, which the brokers then keep for an undelete. It waits, for at
 /// most half the time, for logs that are still being set aside.
 Task<Result<TrashSurvey>> survey_trash(Client& client, Uuid held, Instant deadline);
+/// The whole trash, after the purge of a topic.
+Task<Result<TrashSurvey>> survey_purge(Client& client, Uuid purged, Instant deadline);
 
 struct UndeleteOptions {
     std::string name;

@@ -3,6 +3,8 @@
 // restore points. Both objects belong to the shard that owns the partition.
 #pragma once
 
+#include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -45,12 +47,27 @@ struct LiveSegments {
     std::vector<ProducerId> aborted;
 };
 
+/// Its copy has finished, and its objects have not been deleted.
+struct StoredSegment {
+    Uuid id;
+    PartitionKey partition;
+    Offset start;
+    Offset end;
+    /// Nothing if another writer may have compressed it.
+    std::optional<uint32_t> log_bytes;
+};
+using StoredSegments = std::deque<StoredSegment>;
+
 class RemoteLogs {
 public:
     virtual void set_guard(StoreGuard& guard) = 0;
     /// The finished segments of a leader's lineage with the offsets from `from` on. would_block if
     /// they do not reach its local start.
     virtual Task<Result<LiveSegments>> live_segments(PartitionKey key, Offset from) = 0;
+    /// This shard's share of the whole cluster's, without those that may lie under another prefix.
+    virtual Task<StoredSegments> stored_segments() = 0;
+    /// In any state, in this shard's share.
+    virtual Task<bool> has_segments(Uuid topic) = 0;
     virtual Task<StoreUse> store_use() = 0;
     /// Makes `StoreUse::is_claimed` true for good.
     virtual Task<Status> record_claim() = 0;

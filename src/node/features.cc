@@ -49,10 +49,13 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& produce =
         shard.add<broker::Produce>(frontend, replicas, transactions, registry.validator);
     shard.add<broker::Fetch>(frontend, replicas);
+    broker::PurgeProgress* purges = nullptr;
     if (!shard.services().node.object_stores.empty()) {
         tiering::TieringFeature tiering = tiering::make_tiering(shard.services());
         shard.add(std::move(tiering.feature));
-        shard.add(backup::make_backup(shard.services(), tiering.logs));
+        backup::BackupFeature backup = backup::make_backup(shard.services(), tiering.logs);
+        shard.add(std::move(backup.feature));
+        purges = &backup.purges;
     }
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
@@ -61,7 +64,8 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& calls = shard.add<console::Calls>(frontend, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
-    shard.add<broker::Administration>(frontend, replicas, forwarded, health, node);
+    shard.add<broker::Administration>(frontend, replicas, forwarded, health, node)
+        .set_purges(purges);
     return {frontend, produce};
 }
 

@@ -10,6 +10,7 @@
 #include "remote/backup/heads.h"
 #include "remote/backup/orphans.h"
 #include "remote/backup/packs.h"
+#include "remote/backup/roll_call.h"
 #include "remote/format/metadata_events.h"
 #include "remote/format/segment_objects.h"
 #include "remote/store/credential_formats.h"
@@ -49,6 +50,8 @@ void fuzz_remote_objects(std::span<const std::byte> input) {
     (void)remote::decode_pack_index(bytes);
     (void)remote::decode_aborted_producers(bytes);
     (void)remote::segment_of_manifest({}, bytes.text());
+    (void)remote::previous_segment_of(bytes.text());
+    (void)remote::ProcessMark::parse(bytes.text());
     (void)remote::backup_name(bytes.text());
     (void)remote::decode_cluster_head(head);
     std::vector<remote::RemoteSegment> segments;

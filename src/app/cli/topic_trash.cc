@@ -228,11 +228,13 @@ public:
             notice("no running broker has a log with that id");
         }
         CO_TRY_STATUS(co_await client::purge_topic(session.client, id, session.deadline()));
-        for (const Instant deadline = session.deadline();
-             survey.topics.contains(id) && session.client.runtime().now() < deadline;) {
+        const Instant deadline = session.deadline();
+        do {
             CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
-            CO_TRY(survey, co_await client::survey_trash(session.client, {}, session.deadline()));
-        }
+            CO_TRY(survey, co_await client::survey_purge(session.client, id, session.deadline()));
+        } while ((survey.topics.contains(id) || !survey.purge_backlog.empty()) &&
+                 session.client.runtime().now() < deadline);
+        if (!survey.purge_backlog.empty()) survey.gaps.push_back(survey.purge_backlog);
         if (survey.topics.contains(id))
             survey.gaps.emplace_back("the brokers are still removing them");
         if (!survey.gaps.empty()) {

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "app/restore/batch_lookup.h"
 #include "base/settings/topic.h"
 #include "base/uuid.h"
 #include "features/tiering/state/decisions.h"
@@ -22,6 +23,9 @@ struct LaterSegment {
     remote::RemoteSegment segment{};
     /// Of the whole log up to its end.
     storage::LeaderEpochs epochs{};
+    std::optional<Uuid> previous{};
+    /// It has another batch than the log that it would continue.
+    bool has_other_records = false;
 };
 
 bool is_tiered_topic(const RestorePlan& plan, const std::string& topic) {
@@ -60,6 +64,7 @@ Task<Status> read_description(remote::BackupStore& store, LaterSegment& later) {
     const remote::SegmentKeys keys = remote::keys_of(later.name.partition, later.segment);
     CO_TRY(const Buffer json, co_await store.read(keys.manifest, {0, remote::kMaxManifestBytes}));
     CO_TRY(later.segment, remote::segment_of_manifest(later.name, json.text()));
+    later.previous = remote::previous_segment_of(json.text());
     const remote::IndexPart part = remote::parse_manifest(json.text())->leader_epochs;
     CO_TRY(const Buffer text,
            co_await store.read(keys.indexes, {part.position, std::max(part.size, 1U)}));
@@ -73,6 +78,35 @@ Task<Status> read_description(remote::BackupStore& store, LaterSegment& later) {
 Task<Status> describe_if_whole(remote::BackupStore& store, LaterSegment& later) {
     const Status read = co_await read_description(store, later);
     co_return read || remote::is_damage(read.error()) ? Status() : read;
+}
+
+/// False also if that cannot be known, as for a segment of Kafka that overlaps nothing.
+Task<Result<bool>> contradicts_plan(remote::BackupStore& store,
+                                    const StoreIndex& index,
+                                    const RestorePlan& plan,
+                                    const LaterSegment& later) {
+    const remote::RemotePartition& name = later.name.partition;
+    const RestoredPartition* const partition =
+        plan.find(plan.image.topic(name.topic_id), name.index.value());
+    if (partition == nullptr || partition->segments.empty()) co_return false;
+    const remote::RemoteSegment& last = partition->segments.back();
+    remote::RemoteSegment overlap = later.segment;
+    if (overlap.start > last.end || overlap.end <= last.end) co_return false;
+    if (overlap.start == last.end) {
+        if (!later.previous || later.previous == last.id) co_return false;
+        const auto& folder = index.segments.at(partition->id());
+        const auto previous = folder.find(*later.previous);
+        if (previous == folder.end()) co_return true;
+        overlap.id = previous->first;
+        overlap.start = previous->second.start;
+        overlap.topic = previous->second.topic;
+    }
+    const remote::SegmentKeys own_keys = remote::keys_of(partition->name, last);
+    const remote::SegmentKeys other_keys = remote::keys_of(name, overlap);
+    CO_TRY(const auto own, co_await batch_header_at(store, own_keys, last.start, last.end - 1));
+    CO_TRY(const auto other,
+           co_await batch_header_at(store, other_keys, overlap.start, last.end - 1));
+    co_return own&& other && *own != *other;
 }
 
 /// Adds a partition, or its topic, that the point does not have. Nothing of it expires, since its settings are unknown.
@@ -182,8 +216,9 @@ private:
             why = "were uploaded after the restore point";
         } else if (is_other) {
             why = "are of the history after the loss";
-        } else if (!partition.segments.empty() && lineage.shared_end(partition.segments.back()) <
-                                                      std::min(head.end, segment.end)) {
+        } else if (later.has_other_records ||
+                   (!partition.segments.empty() && lineage.shared_end(partition.segments.back()) <
+                                                       std::min(head.end, segment.end))) {
             why = "are of a conflicting history";
         } else if (segment.start > head.end &&
                    (attach_ != Attach::all || !partition.segments.empty())) {
@@ -224,7 +259,12 @@ Task<Status> attach_later_segments(remote::BackupStore& store,
         return std::tuple(one.segment.start, one.segment.event_time, one.segment.id);
     });
     Attacher attacher(plan, attach, loss_at);
-    for (const LaterSegment& one : later) CO_TRY_STATUS(attacher.take(one));
+    for (LaterSegment& one : later) {
+        if (attach != Attach::none) {
+            CO_TRY(one.has_other_records, co_await contradicts_plan(store, index, plan, one));
+        }
+        CO_TRY_STATUS(attacher.take(one));
+    }
     attacher.finish();
     co_return Status();
 }

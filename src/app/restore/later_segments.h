@@ -2,7 +2,8 @@
 // The whole segments in the store that lie beyond a restore point: those of its last seconds, of a copy
 // that took a while, or of all the time since an older point. Their manifests describe them.
 //
-// Invariant: a segment is attached only if its leader epochs agree with the log that it continues.
+// Invariant: a segment is attached only if its leader epochs agree with the log that it continues, and if it, or
+// the segment that it names as its previous one, has that log's last batch.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@ enum class Attach : uint8_t {
 };
 
 /// What it does not attach, it describes in `plan.abandoned`. `loss_at`: when the cluster first noticed
-/// that it had gone back, after the point. Old disks repeat leader epochs, so only the time tells that history apart.
+/// that it had gone back, after the point. What was uploaded since is left out, even where it would fit.
 Task<Status> attach_later_segments(remote::BackupStore& store,
                                    const StoreIndex& index,
                                    RestorePlan& plan,

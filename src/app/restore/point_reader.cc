@@ -71,6 +71,50 @@ Task<Result<ReadPoint>> PointReader::read(ListedPoint listed) {
     co_return found;
 }
 
+Task<Result<ReadPoint>> PointReader::read_and_verify(ListedPoint listed) {
+    constexpr size_t kParallelPacks = 8;
+    CO_TRY(ReadPoint found, co_await read(std::move(listed)));
+    if (!found.damage.empty()) co_return found;
+    std::map<std::string, std::vector<remote::Extent>> packs;
+    for (const RestoredPartition& partition : found.plan->partitions) {
+        for (const remote::Extent& extent : partition.head.extents) {
+            if (partition.is_copy() && !copy_damage_.contains({extent.key, extent.position}))
+                packs[extent.key].push_back(extent);
+        }
+    }
+    auto verify_next = [this, next = packs.begin()](size_t) mutable {
+        return verify_pack(std::move((next++)->second));
+    };
+    CO_TRY_STATUS(co_await fan_out(store_.runtime(), packs.size(), kParallelPacks, verify_next));
+    for (const RestoredPartition& partition : found.plan->partitions) {
+        for (const remote::Extent& extent : partition.head.extents) {
+            const std::string& damage = copy_damage_[{extent.key, extent.position}];
+            if (found.damage.empty() && !damage.empty())
+                found.damage = partition.label() + ": " + damage;
+        }
+    }
+    co_return found;
+}
+
+Task<Status> PointReader::verify_pack(std::vector<remote::Extent> extents) {
+    std::ranges::sort(extents, {}, &remote::Extent::position);
+    const size_t first = extents.front().position;
+    const ObjectRange range{
+        first, std::max<size_t>(extents.back().position - first + extents.back().size, 1)};
+    const Result<Buffer> bytes = co_await store_.read(extents.front().key, range);
+    for (const remote::Extent& extent : extents) {
+        std::string& damage = copy_damage_[{extent.key, extent.position}];
+        const size_t position = extent.position - first;
+        if (bytes && position + extent.size <= bytes->size() &&
+            remote::content_hash(bytes->slice(position, extent.size)) == extent.hash)
+            continue;
+        // The transfer may be at fault.
+        const Result<Buffer> again = co_await store_.read_extent(extent);
+        if (!again) CO_TRY_STATUS(note_if_damage(damage, std::unexpected(again.error())));
+    }
+    co_return Status();
+}
+
 Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
     const bool is_head = listed.key.starts_with(remote::kClusterBackupFolder);
     std::optional<remote::BackupName> name;
@@ -89,6 +133,8 @@ Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
         point.metadata.size = static_cast<uint32_t>(index_.backup.at(listed.key));
     }
     found.partitions = point.partitions;
+    found.metadata_key = point.metadata.key;
+    found.changes = point.changes;
     RestorePlan plan;
     plan.point_key = listed.key;
     CO_TRY_STATUS(co_await read_metadata(plan, point));

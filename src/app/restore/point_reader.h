@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "app/restore/restore_plan.h"
@@ -27,6 +28,9 @@ struct ListedPoint {
 
 struct ReadPoint {
     remote::PartitionBackups partitions;
+    /// The key of its metadata, and what that has changed. Empty if the point itself cannot be read.
+    std::string metadata_key;
+    std::vector<std::string> changes;
     /// Nothing without its metadata. The secrets are still sealed.
     std::optional<RestorePlan> plan;
     /// The first thing that is missing or corrupt; empty if it is whole.
@@ -43,6 +47,8 @@ public:
     [[nodiscard]] const std::vector<ListedPoint>& points() const { return points_; }
     [[nodiscard]] const StoreIndex& index() const { return index_; }
     Task<Result<ReadPoint>> read(ListedPoint listed);
+    /// Also downloads the copies of compacted logs, each extent once, to compare their checksums.
+    Task<Result<ReadPoint>> read_and_verify(ListedPoint listed);
     /// Empty unless the point is held.
     Task<Result<std::string>> why_held(remote::BackupName name);
     /// Below the store's own prefix if the segment is there.
@@ -55,6 +61,7 @@ private:
     Task<Status> read_partition(RestoredPartition& partition, const remote::RestorePoint& point);
     Task<Status> read_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_segments(RestoredPartition& partition, remote::Extent extent);
+    Task<Status> verify_pack(std::vector<remote::Extent> extents);
 
     remote::BackupStore& store_;
     const std::optional<WallTime> at_;
@@ -63,6 +70,8 @@ private:
     std::map<Uuid, WallTime> purged_;
     // Most points share these.
     std::map<remote::Extent, Buffer> lists_;
+    /// By key and position; empty if the extent is intact.
+    std::map<std::pair<std::string, uint32_t>, std::string> copy_damage_;
     std::map<std::string, bool> exists_elsewhere_;
 };
 

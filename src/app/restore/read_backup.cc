@@ -12,12 +12,14 @@
 #include "app/restore/group_positions.h"
 #include "app/restore/later_segments.h"
 #include "base/iso_time.h"
+#include "base/printable.h"
 #include "base/settings/object_store.h"
 #include "base/settings/topic.h"
 #include "config/internal_topic_names.h"
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "ottla/fan_out.h"
+#include "remote/backup/metadata_changes.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "security/sealed_box.h"
@@ -175,6 +177,7 @@ private:
         std::optional<remote::BackupName> newest;
         std::optional<RestorePlan> damaged;
         std::string damage;
+        size_t before_damaged = 0;
         for (const ListedPoint& listed : std::views::reverse(points_.points())) {
             if (choice_.at && listed.name.time > *choice_.at) continue;
             if (!newest) newest = listed.name;
@@ -184,7 +187,11 @@ private:
             CO_TRY(ReadPoint point, co_await points_.read(listed));
             if (wanted_.empty()) wanted_ = point.partitions;
             if (damage.empty()) damage = point.damage;
-            if (!damaged && !damage.empty()) damaged = point.plan;
+            tried_.emplace_back(point.metadata_key, point.changes);
+            if (!damaged && !damage.empty()) {
+                damaged = point.plan;
+                before_damaged = tried_.size() - 1;
+            }
             if (!point.damage.empty()) continue;
             CO_TRY_STATUS(co_await attach(*point.plan));
             if (damage.empty()) co_return *std::move(point.plan);
@@ -194,6 +201,7 @@ private:
             context_.warn(fmt::format(
                 "the restore point of {} is not whole ({}), so that of {} is used",
                 format_date_time(newest->time), damage, format_date_time(listed.name.time)));
+            note_lost_changes(*point.plan, tried_.size() - 1);
             co_return *std::move(point.plan);
         }
         if (!newest)
@@ -206,7 +214,23 @@ private:
                         format_date_time(newest->time)),
             {ErrorCode::corrupt, damage}));
         CO_TRY_STATUS(co_await attach(*damaged));
+        note_lost_changes(*damaged, before_damaged);
         co_return *std::move(damaged);
+    }
+
+    /// One of them may have lengthened a retention, so nothing expires until the operator has looked.
+    void note_lost_changes(RestorePlan& plan, size_t skipped) {
+        constexpr size_t kMaxLength = 1000;
+        std::set<std::string> known{tried_.at(skipped).first};
+        for (const auto& [key, changes] :
+             tried_ | std::views::take(skipped) | std::views::reverse) {
+            if (!known.insert(key).second) continue;
+            for (const std::string& change :
+                 key.empty() ? std::vector<std::string>{remote::kUnknownChanges} : changes) {
+                context_.warn("the older metadata lacks " + printable(change, kMaxLength));
+                plan.retention.emplace(setting::kOttlaRemoteRetentionPaused.name, "true");
+            }
+        }
     }
 
     Task<Status> complete(RestoredPartition& partition) {
@@ -331,6 +355,8 @@ private:
     PointReader points_;
     /// Of the point that would be used if it were whole.
     remote::PartitionBackups wanted_;
+    /// The metadata key and the changes of each point that was read, the newest first.
+    std::vector<std::pair<std::string, std::vector<std::string>>> tried_;
 };
 
 }  // namespace

@@ -53,7 +53,7 @@ Task<Status> list_points(remote::BackupStore& store, OutputFormat format) {
         return text.empty() ? Cell(std::monostate()) : Cell(text);
     };
     for (const ListedPoint& listed : reader.points()) {
-        CO_TRY(const ReadPoint point, co_await reader.read(listed));
+        CO_TRY(const ReadPoint point, co_await reader.read_and_verify(listed));
         CO_TRY(const std::string why, co_await reader.why_held(listed.name));
         int64_t offsets = 0;
         for (const auto& [id, backup] : point.partitions)
@@ -98,10 +98,11 @@ void print_outcome(const RestorePlan& plan,
         settings.push_back(escaped(fmt::format("{}={}", name, value)));
     if (plan.retention.contains(setting::kOttlaRemoteRetentionPaused.name)) {
         notice(
-            "warning: this backup lacks the brokers' retention settings, so retention is paused. "
+            "warning: this backup may lack the latest retention settings, so retention is paused. "
             "Check that of each topic, and then run "
             "`ottla config alter brokers --set ottla.remote.retention.paused=false`");
-    } else if (!settings.empty()) {
+    }
+    if (settings.size() > plan.retention.count(setting::kOttlaRemoteRetentionPaused.name)) {
         notice(fmt::format(
             "the old defaults become cluster-wide settings, which override the files: {}",
             fmt::join(settings, " ")));

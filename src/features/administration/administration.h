@@ -15,6 +15,7 @@ namespace ottla::broker {
 class ConsoleCallServer;
 class HealthReporter;
 class NodeView;
+class PurgeProgress;
 
 class Administration final : public Feature {
 public:
@@ -33,6 +34,9 @@ public:
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
     [[nodiscard]] HealthReporter& health() const { return health_; }
     [[nodiscard]] const NodeView& node() const { return node_; }
+    /// Null without a remote store.
+    [[nodiscard]] PurgeProgress* purges() const { return purges_; }
+    void set_purges(PurgeProgress* purges) { purges_ = purges; }
 
 private:
     MetadataView& metadata_;
@@ -43,6 +47,7 @@ private:
     ConsoleCallServer& console_;
     HealthReporter& health_;
     const NodeView& node_;
+    PurgeProgress* purges_ = nullptr;
 };
 
 }  // namespace ottla::broker

@@ -9,6 +9,7 @@
 #include "base/time_slice.h"
 #include "config/cordoned.h"
 #include "contracts/node_view.h"
+#include "contracts/purge_progress.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "metadata/balancer_state.h"
@@ -48,6 +49,11 @@ Task<std::vector<ErrorCode>> move_on_owner(broker::Administration& owner,
 
 Task<std::vector<storage::DirectoryUse>> uses_of(broker::Administration& owner) {
     co_return owner.store().uses();
+}
+
+Task<std::string> purge_backlog_of(broker::Administration& first, Uuid topic) {
+    if (first.purges() == nullptr || topic.is_zero()) co_return "";
+    co_return co_await first.purges()->purge_backlog(topic);
 }
 
 using Moves = ByOwner<AlterItem>;
@@ -167,6 +173,10 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
         auto list = [held](broker::Administration& first) { return first.node().trash(held); };
         response.ottla_trash = co_await context.on(ShardIndex{0}, list);
         response.ottla_has_trash = true;
+        auto check = [id = request.ottla_purged_id](broker::Administration& first) {
+            return purge_backlog_of(first, id);
+        };
+        response.ottla_purge_backlog = co_await context.on(ShardIndex{0}, check);
     }
     auto collect = [&request] { return wanted_by(request); };
     const Wanted wanted = co_await run_on_worker(context.runtime(), collect);

@@ -14,6 +14,7 @@
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 #include "config/node_facts.h"
+#include "features/backup/clone_guard.h"
 #include "features/backup/led_partitions.h"
 #include "features/backup/ownership.h"
 #include "features/backup/point_writer.h"
@@ -51,15 +52,20 @@ struct Intervals {
     /// How long each broker waits for those before it to write a point.
     milliseconds takeover = std::clamp<milliseconds>(2 * round, seconds(5), seconds(60));
     milliseconds probe = std::clamp<milliseconds>(round, seconds(5), seconds(30));
+    milliseconds roll_call = std::clamp<milliseconds>(round, seconds(1), seconds(5));
+    milliseconds audit = std::clamp<milliseconds>(round, seconds(1), seconds(30));
     milliseconds collection = std::clamp<milliseconds>(4 * round, seconds(1), seconds(120));
 };
 
 /// The first shard runs the loops, and has the other shards work on their partitions.
-class Backup final : public broker::Feature, public broker::StoreGuard {
+class Backup final : public broker::Feature,
+                     public broker::StoreGuard,
+                     public broker::PurgeProgress {
 public:
     Backup(const broker::Services& services, broker::RemoteLogs& logs)
         : Feature(services),
           services_(services),
+          logs_(logs),
           status_(services_),
           partitions_(services_, logs),
           background_(runtime()) {
@@ -67,13 +73,16 @@ public:
         if (runtime().shard() != ShardIndex{0}) return;
         store_.emplace(runtime(), *services.node.object_stores.front(), 1);
         ownership_.emplace(services, *store_, logs);
+        clones_.emplace(services_, *store_);
     }
 
     void on_serving() override {
         if (remote::is_rehearsal(services_.metadata.image())) return;
         packs_.emplace(runtime().random(), std::clamp(services_.node.memory.hot_tail_bytes / 32,
                                                       kMinPackBytes, kMaxPackBytes));
+        background_.spawn(watch_for_clones());
         background_.spawn(follow_points());
+        background_.spawn(audit_segments());
         background_.spawn(copy_partitions());
         background_.spawn(measure());
     }
@@ -85,17 +94,37 @@ public:
     Task<> stop() override { return background_.close(); }
 
     Task<Status> check_owner() override {
-        auto check = [](Backup& first) { return first.ownership_->check(); };
+        auto check = [](Backup& first) { return first.check_writer(); };
         CO_TRY_STATUS(co_await on(ShardIndex{0}, check));
         co_return Status();
     }
-    Task<Status> probe() override { return ownership_->probe(intervals().probe); }
-    [[nodiscard]] std::vector<std::string> problems() const override { return status_.problems(); }
+    Task<Status> probe() override {
+        CO_TRY_STATUS(co_await check_writer());
+        co_return co_await ownership_->probe(intervals().probe);
+    }
+    [[nodiscard]] std::vector<std::string> problems() const override {
+        std::vector<std::string> found = status_.problems();
+        if (const auto problem = clones_ ? clones_->problem() : std::nullopt)
+            found.push_back(*problem);
+        return found;
+    }
+
+    Task<std::string> purge_backlog(Uuid topic) override {
+        const metadata::MetadataImage& image = services_.metadata.image();
+        if (remote::is_rehearsal(image) || image.topic(topic)) co_return "";
+        if (!point_ || !point_->purged.contains(topic)) {
+            is_point_awaited_ = true;
+            co_return "the remote store has not recorded the purge yet, so a restore would bring the topic back";
+        }
+        auto find = [topic](Backup& there) { return there.logs_.has_segments(topic); };
+        const bool has_segments = co_await on_each_shard(find);
+        co_return has_segments ? "its remote segments are still being deleted" : "";
+    }
 
     [[nodiscard]] remote::KeptSegments kept_segments(
         const broker::PartitionKey& key) const override {
         if (services_.node.faults.planted("delete-named-segments")) return {};
-        if (!point_) return {.deleted_after = kNoTimestamp};
+        if (!point_ || !may_delete_) return {.deleted_after = kNoTimestamp};
         const Offset from = point_->kept_start({key.topic_id, key.index});
         const metadata::MetadataImage& image = services_.metadata.image();
         if (!image.topic(key.topic_id) &&
@@ -124,18 +153,83 @@ private:
         co_return any;
     }
 
+    // Who may write.
+
+    /// The generation to write with.
+    Task<Result<uint32_t>> check_writer() {
+        CO_TRY(const uint32_t generation, co_await ownership_->check());
+        CO_TRY_STATUS(clones_->may_write());
+        co_return generation;
+    }
+
+    Task<> watch_for_clones() {
+        while (!background_.is_stopped()) {
+            const milliseconds interval = intervals().roll_call;
+            const Result<uint32_t> generation = co_await ownership_->check();
+            if (generation) co_await clones_->run_round(*generation, interval);
+            auto set = [may = clones_->may_delete()](Backup& there) {
+                return there.set_may_delete(may);
+            };
+            if (may_delete_ != clones_->may_delete()) (void)co_await on_each_shard(set);
+            const milliseconds pause = generation ? interval : milliseconds(100);
+            (void)co_await background_.sleep_for(pause);
+        }
+    }
+
+    Task<bool> set_may_delete(bool may_delete) {
+        may_delete_ = may_delete;
+        co_return true;
+    }
+
     // Restore points.
+
+    Task<> audit_segments() {
+        constexpr int64_t kRequestsPerInterval = 8;
+        while (!background_.is_stopped()) {
+            Result<int64_t> requests = 0;
+            if (writer_) requests = co_await run_audit();
+            if (!writer_) audit_ = {};
+            status_.report(Activity::audit,
+                           requests ? Status() : std::unexpected(requests.error()));
+            const int64_t rounds = 1 + (requests.value_or(0) / kRequestsPerInterval);
+            const milliseconds pause = writer_ ? rounds * intervals().audit : seconds(1);
+            (void)co_await background_.sleep_for(pause);
+        }
+    }
+
+    /// Returns the number of its requests.
+    Task<Result<int64_t>> run_audit() {
+        CO_TRY_STATUS(co_await check_writer());
+        const WallTime started_at = runtime().wall_time();
+        const broker::StoreUse use = co_await logs_.store_use();
+        if (!use.is_current) co_return fail(ErrorCode::would_block);
+        std::vector<broker::StoredSegments> expected;
+        auto collect = [](Backup& there) { return there.logs_.stored_segments(); };
+        for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped(); ++shard) {
+            broker::StoredSegments some = co_await on(ShardIndex{shard}, collect);
+            expected.push_back(std::move(some));
+        }
+        CO_TRY(const UnlistedSegments unlisted,
+               co_await find_unlisted_segments(*store_, std::move(expected)));
+        if (!point_ || background_.is_stopped()) co_return fail(ErrorCode::would_block);
+        auto filter = [&, newest = point_] {
+            return SegmentAudit{started_at, named_by_points(unlisted.segments, *newest)};
+        };
+        audit_ = co_await run_on_worker(runtime(), filter);
+        co_return unlisted.requests;
+    }
 
     Task<> follow_points() {
         while (!background_.is_stopped()) {
             // Tiering reports a store that cannot be used.
-            const Result<uint32_t> generation = co_await ownership_->check();
+            const Result<uint32_t> generation = co_await check_writer();
             if (generation) {
                 const Status updated = co_await update_points(*generation);
                 status_.report(Activity::write_point, updated);
                 co_await publish_point(*generation);
-                if (updated && writer_ && writer_->is_collection_due()) {
-                    const Status collected = co_await writer_->collect(intervals().collection);
+                if (updated && may_delete_ && writer_ && writer_->is_collection_due()) {
+                    const Status collected =
+                        co_await writer_->collect(intervals().collection, audit_);
                     status_.report(Activity::collect, collected);
                 }
             }
@@ -147,7 +241,7 @@ private:
         const Intervals every = intervals();
         const Instant now = runtime().now();
         const bool is_waiting = !writer_ && (expects_point_since_ || !point_);
-        if (!listed_at_ ||
+        if (std::exchange(is_point_awaited_, false) || !listed_at_ ||
             now - *listed_at_ >= (is_waiting ? every.poll : std::min(every.round, every.probe))) {
             CO_TRY_STATUS(co_await known_.refresh(*store_));
             listed_at_ = now;
@@ -171,7 +265,7 @@ private:
             CO_TRY_STATUS(co_await writer_->read_reports());
             next_poll_ = now + every.poll;
         }
-        co_return co_await writer_->update(is_due);
+        co_return co_await writer_->update(is_due, may_delete_);
     }
 
     /// A broker before this one may lack the store, or have a wrong one.
@@ -232,7 +326,7 @@ private:
 
     /// Returns whether copies are left for the next round.
     Task<Result<bool>> run_round() {
-        const Result<uint32_t> generation = co_await ownership_->check();
+        const Result<uint32_t> generation = co_await check_writer();
         const remote::RestorePointPtr point = point_;
         if (!point || generation != point->name.generation ||
             remote::is_behind(services_.metadata.image(), *point))
@@ -304,22 +398,27 @@ private:
                 next = runtime().now() + every.poll;
                 oldest = co_await find_oldest_unsaved();
             }
-            status_.update(known_.newest, known_.list, oldest,
+            status_.update(known_.newest, known_.list, audit_.missing, oldest,
                            std::max<Duration>(3 * every.idle, seconds(60)));
             (void)co_await background_.sleep_for(seconds(1));
         }
     }
 
     const broker::Services services_;
+    broker::RemoteLogs& logs_;
     BackupStatus status_;
     LedPartitions partitions_;
     /// The newest, if it is of this cluster's generation.
     remote::RestorePointPtr point_;
     bool has_held_points_ = false;
+    bool may_delete_ = false;
 
     // Of the first shard only.
     std::optional<remote::BackupStore> store_;
     std::optional<Ownership> ownership_;
+    std::optional<CloneGuard> clones_;
+    SegmentAudit audit_;
+    bool is_point_awaited_ = false;
     std::optional<remote::PackWriter> packs_;
     KnownPoints known_;
     std::optional<Instant> listed_at_;
@@ -335,9 +434,10 @@ private:
 
 }  // namespace
 
-std::unique_ptr<broker::Feature> make_backup(const broker::Services& services,
-                                             broker::RemoteLogs& remote_logs) {
-    return std::make_unique<Backup>(services, remote_logs);
+BackupFeature make_backup(const broker::Services& services, broker::RemoteLogs& remote_logs) {
+    auto backup = std::make_unique<Backup>(services, remote_logs);
+    broker::PurgeProgress& purges = *backup;
+    return {std::move(backup), purges};
 }
 
 }  // namespace ottla::backup

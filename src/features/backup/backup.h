@@ -4,17 +4,23 @@
 //
 //   led_partitions, partition_copier   each broker stores the partitions that it leads, and reports them
 //   point_writer, collector            one broker merges the reports into restore points, and expires those
+//   ownership, clone_guard             whether this process may write to the store, and delete there
 #pragma once
 
 #include <memory>
 
+#include "contracts/purge_progress.h"
 #include "contracts/remote_logs.h"
 #include "shard/feature.h"
 
 namespace ottla::backup {
 
+struct BackupFeature {
+    std::unique_ptr<broker::Feature> feature;
+    broker::PurgeProgress& purges;
+};
+
 /// Only for a node with a remote store.
-std::unique_ptr<broker::Feature> make_backup(const broker::Services& services,
-                                             broker::RemoteLogs& remote_logs);
+BackupFeature make_backup(const broker::Services& services, broker::RemoteLogs& remote_logs);
 
 }  // namespace ottla::backup

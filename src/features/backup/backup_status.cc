@@ -9,6 +9,7 @@
 
 #include "base/iso_time.h"
 #include "base/settings/object_store.h"
+#include "base/uuid.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
 
@@ -19,8 +20,9 @@ namespace {
 /// Longer than a failover.
 constexpr Duration kBackupProblemDelay = std::chrono::seconds(5);
 constexpr Duration kBackupWarningInterval = std::chrono::minutes(1);
-constexpr std::array<std::string_view, 3> kActivityNames = {
-    "back up partitions", "update the restore point", "delete old parts of the backup"};
+constexpr std::array<std::string_view, 4> kActivityNames = {
+    "back up partitions", "update the restore point", "delete old parts of the backup",
+    "check that the remote segments exist"};
 
 Gauge& lag_gauge(Metrics& metrics, std::string_view source) {
     return metrics.gauge(
@@ -67,6 +69,7 @@ void BackupStatus::report(Activity activity, const Status& outcome) {
 
 void BackupStatus::update(const remote::RestorePointPtr& newest,
                           const remote::PointList& list,
+                          const remote::MissingSegments& missing,
                           OldestUnsaved oldest,
                           Duration max_age) {
     const WallTime now = services_.ports.runtime.wall_time();
@@ -92,13 +95,22 @@ void BackupStatus::update(const remote::RestorePointPtr& newest,
     }
     // After a downtime, the broker needs a moment for its first point.
     if (std::chrono::seconds(point_age_.value()) > max_age &&
-        std::chrono::seconds(seconds_since(*started_at_)) > 2 * kBackupProblemDelay)
+        std::chrono::seconds(seconds_since(*started_at_)) > 5 * kBackupProblemDelay)
         point_problems_.push_back(
             fmt::format("this node has seen no new restore point for {} s", point_age_.value()));
     if (newest && !newest->missing_packs.empty())
         point_problems_.push_back(
             fmt::format("the newest restore point lacks {} object(s), such as {}",
                         newest->missing_packs.size(), *newest->missing_packs.begin()));
+    const auto needed = newest ? remote::first_needed(missing, *newest) : missing.end();
+    if (needed == missing.end()) return;
+    const auto& [id, range] = *needed;
+    const metadata::TopicPtr topic = services_.metadata.image().topic(id.first);
+    point_problems_.push_back(
+        fmt::format("an object of the remote segment {} of {}-{} is missing or cut off, so no new "
+                    "restore point is whole; put it back, or delete the records before offset {}",
+                    to_string(range.last_segment), topic ? topic->name : to_string(id.first),
+                    id.second.value(), range.end.value()));
 }
 
 std::vector<std::string> BackupStatus::problems() const {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "ottla/metrics.h"
-#include "remote/backup/restore_point.h"
+#include "remote/backup/point_history.h"
 #include "shard/services.h"
 
 namespace ottla::backup {
@@ -24,7 +24,7 @@ struct OldestUnsaved {
 /// Unlike a start, a stop or a change of leader.
 bool is_failure(const Error& error);
 
-enum class Activity : uint8_t { copy, write_point, collect };
+enum class Activity : uint8_t { copy, write_point, collect, audit };
 
 class BackupStatus {
 public:
@@ -34,6 +34,7 @@ public:
     /// Each second. A point that is older than `max_age` is a problem.
     void update(const remote::RestorePointPtr& newest,
                 const remote::PointList& list,
+                const remote::MissingSegments& missing,
                 OldestUnsaved oldest,
                 Duration max_age);
     [[nodiscard]] std::vector<std::string> problems() const;
@@ -53,7 +54,7 @@ private:
     Gauge& points_;
     Gauge& held_points_;
     Gauge& is_paused_;
-    std::array<std::optional<Failure>, 3> failures_;
+    std::array<std::optional<Failure>, 4> failures_;
     std::vector<std::string> point_problems_;
     std::optional<WallTime> started_at_;
     Instant next_warning_;

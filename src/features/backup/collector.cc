@@ -45,7 +45,13 @@ bool Collector::is_purged(const std::string& key) const {
 
 Task<Result<bool>> Collector::run(remote::PointList& list,
                                   const remote::RestorePoint& newest,
-                                  const Reports& reports) {
+                                  const Reports& reports,
+                                  SegmentAudit audit) {
+    auto note_audit = [&] {
+        history_.set_missing_segments(audit.missing);
+        return true;
+    };
+    (void)co_await run_on_worker(store_.runtime(), note_audit);
     CO_TRY(const bool knows_all, co_await read_points(list));
     if (!knows_all) co_return false;
     auto note_purges = [&, image = services_.metadata.image_pointer()] {
@@ -64,7 +70,7 @@ Task<Result<bool>> Collector::run(remote::PointList& list,
                                      ? INT64_MAX
                                      : settings.number(setting::kOttlaBackupRetentionMs);
     CO_TRY(std::vector<ObjectInfo> packs, co_await store_.list(remote::kPacksFolder));
-    CO_TRY_STATUS(co_await expire_points(list, packs, retention_ms));
+    CO_TRY_STATUS(co_await expire_points(list, packs, retention_ms, audit.started_at));
     auto find_unused = [&, now = store_.runtime().wall_time()] {
         history_.keep_only(list);
         return take_unused(packs, reports, now);
@@ -93,12 +99,13 @@ Task<Result<bool>> Collector::read_points(const remote::PointList& list) {
 
 Task<Status> Collector::expire_points(remote::PointList& list,
                                       std::vector<ObjectInfo>& packs,
-                                      int64_t retention_ms) {
-    auto decide = [&, now = store_.runtime().wall_time()] {
+                                      int64_t retention_ms,
+                                      WallTime audited_at) {
+    auto decide = [&] {
         std::ranges::sort(packs, {}, &ObjectInfo::key);
         missing_ = history_.missing(packs);
         std::erase_if(missing_, [this](const std::string& key) { return is_purged(key); });
-        return history_.expired(list, missing_, retention_ms, now);
+        return history_.expired(list, missing_, retention_ms, audited_at);
     };
     const std::vector<remote::BackupName> expired =
         co_await run_on_worker(store_.runtime(), decide);

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "features/backup/segment_audit.h"
 #include "remote/backup/backup_store.h"
 #include "remote/backup/point_history.h"
 #include "shard/services.h"
@@ -34,7 +35,8 @@ public:
     /// `list` was made after `reports` were read, and loses the points that expire. Returns whether all is done.
     Task<Result<bool>> run(remote::PointList& list,
                            const remote::RestorePoint& newest,
-                           const Reports& reports);
+                           const Reports& reports,
+                           SegmentAudit audit);
 
     /// Nothing until it has read all these points.
     [[nodiscard]] std::optional<std::map<remote::PartitionId, Offset>> log_starts(
@@ -47,7 +49,8 @@ private:
     Task<Result<bool>> read_points(const remote::PointList& list);
     Task<Status> expire_points(remote::PointList& list,
                                std::vector<ObjectInfo>& packs,
-                               int64_t retention_ms);
+                               int64_t retention_ms,
+                               WallTime audited_at);
     /// Leaves the others in `packs`.
     std::vector<std::string> take_unused(std::vector<ObjectInfo>& packs,
                                          const Reports& reports,

@@ -16,6 +16,7 @@
 #include "metadata/trash.h"
 #include "ottla/log.h"
 #include "ottla/workers.h"
+#include "remote/backup/metadata_changes.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "security/sealed_box.h"
@@ -104,7 +105,9 @@ Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
             if (metadata::TrashEntry(*image, id).deleted()) head.topics.push_back(id);
         }
         // The records say nothing of the trash.
-        records_hash += head.topics.size() + (remote::purged_topics(*image).size() << 32U);
+        records_hash += head.topics.size();
+        for (const auto& [id, time] : remote::purged_topics(*image))
+            records_hash += static_cast<uint64_t>(time.value()) << 20U;
         if (is_stored && records_hash == records_hash_) return Buffer();
         head.records = saved.records;
         head.secret_count = saved.secret_count;
@@ -124,6 +127,7 @@ Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
     if (!bytes.empty()) {
         CO_TRY_STATUS(co_await store_.write(extent.key, bytes));
         metadata_epoch_ = image->epoch;
+        records_ = head.records;
         has_changes_ = true;
     }
     metadata_ = std::move(extent);
@@ -141,6 +145,7 @@ Task<Result<std::optional<remote::BackupLoss>>> PointWriter::compare_metadata(
     const ObjectInfo object{before.metadata.key, before.metadata.size, {}};
     const auto head = co_await store_.read_cluster_head(object);
     if (!head && !remote::is_damage(head.error())) co_return std::unexpected(head.error());
+    point_records_ = head ? head->records : Buffer();
     auto compare = [&] {
         return remote::find_lost_metadata(*image_, before,
                                           head ? head->topics : std::vector<Uuid>());
@@ -151,7 +156,7 @@ Task<Result<std::optional<remote::BackupLoss>>> PointWriter::compare_metadata(
 void PointWriter::add_history(remote::RestorePoint& point,
                               const remote::RestorePoint& before) const {
     const auto& points = known_.list.points;
-    point.purged = remote::purged_topics(*image_);
+    if (may_purge_) point.purged = remote::purged_topics(*image_);
     point.purged.insert(before.purged.begin(), before.purged.end());
     std::erase_if(point.purged, [&](const auto& one) {
         return metadata::is_live_or_in_trash(*image_, one.first) ||
@@ -187,6 +192,9 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
     if (before.name.generation == generation()) {
         point.partitions = before.partitions;
         point.retention = before.retention;
+        point.changes = metadata_.key == before.metadata.key
+                            ? before.changes
+                            : remote::describe_metadata_changes(point_records_, records_);
     }
     next.loss = remote::merge_reports(point, *image_, reports_);
     point.retention[services_.node.id] = std::move(retention);
@@ -215,7 +223,8 @@ Task<Status> PointWriter::hold(remote::BackupName point, remote::BackupLoss loss
     co_return Status();
 }
 
-Task<Status> PointWriter::update(bool is_due) {
+Task<Status> PointWriter::update(bool is_due, bool may_purge) {
+    if (std::exchange(may_purge_, may_purge) != may_purge) has_changes_ = true;
     Runtime& runtime = store_.runtime();
     if (runtime.now() < next_update_) co_return Status();
     CO_TRY_STATUS(co_await store_metadata(services_.metadata.image_pointer()));
@@ -245,6 +254,7 @@ Task<Status> PointWriter::update(bool is_due) {
         next.point.name = {generation(), points.empty() ? 1 : points.rbegin()->first.serial + 1,
                            runtime.wall_time(), writer_.writer};
         CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
+        point_records_ = records_;
         co_await collector_.add(next.point);
         if (next.point.purged != before->purged) next_collection_ = Instant();
         next_update_ = std::max(next_update_, runtime.now() + pause_after(next.bytes.size()));
@@ -255,13 +265,14 @@ Task<Status> PointWriter::update(bool is_due) {
     co_return Status();
 }
 
-Task<Status> PointWriter::collect(Duration interval) {
+Task<Status> PointWriter::collect(Duration interval, SegmentAudit audit) {
     next_collection_ = store_.runtime().now() + (interval / 4);
     CO_TRY_STATUS(co_await known_.refresh(store_));
     has_changes_ = true;  // The next point tells the brokers what is kept and what is missing.
     const remote::RestorePointPtr newest = known_.newest;
     if (!newest || newest->name.writer != writer_.writer) co_return Status();
-    CO_TRY(const bool is_done, co_await collector_.run(known_.list, *newest, reports_));
+    CO_TRY(const bool is_done,
+           co_await collector_.run(known_.list, *newest, reports_, std::move(audit)));
     CO_TRY_STATUS(co_await store_.remove(std::exchange(old_reports_, {})));
     next_collection_ = is_done ? store_.runtime().now() + interval : Instant();
     co_return Status();

@@ -38,13 +38,13 @@ public:
 
     [[nodiscard]] uint32_t generation() const { return writer_.generation; }
     Task<Status> read_reports();
-    /// `is_due`: write a point even if nothing has changed.
-    Task<Status> update(bool is_due);
+    /// `is_due`: write a point even if nothing has changed. `may_purge`: it may record new purges.
+    Task<Status> update(bool is_due, bool may_purge);
     [[nodiscard]] bool is_collection_due() const {
         return !has_changes_ && store_.runtime().now() >= next_collection_;
     }
     /// The next one is due `interval` after a complete pass.
-    Task<Status> collect(Duration interval);
+    Task<Status> collect(Duration interval, SegmentAudit audit);
 
 private:
     struct Draft {
@@ -75,6 +75,10 @@ private:
     remote::Extent metadata_;
     LeaderEpoch metadata_epoch_{0};
     uint64_t records_hash_ = 0;
+    /// Its records, and those of the newest point, which are empty if they cannot be read.
+    Buffer records_;
+    Buffer point_records_;
+    bool may_purge_ = false;
     bool has_changes_ = true;
     Instant next_update_;
     Instant next_collection_;

@@ -10,6 +10,7 @@
 
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "features/tiering/state/segment_id.h"
 #include "ottla/fan_out.h"
 #include "ottla/log.h"
 #include "records/records.h"
@@ -94,6 +95,33 @@ Task<Status> RemoteMetadata::write(remote::RemotePartition partition,
     }
     CO_TRY(Buffer batch, builder.finish());
     co_return co_await append(source, std::move(batch));
+}
+
+Task<broker::StoredSegments> RemoteMetadata::stored_segments() {
+    broker::StoredSegments stored;
+    TimeSlice slice(runtime());
+    for (auto at = logs_.begin(); at != logs_.end();) {
+        const PartitionKey key = at->first;
+        for (const auto& [end, segment] : at->second.segments()) {
+            const bool is_stored = segment.state == SegmentState::copy_finished ||
+                                   at->second.is_kept(segment, {.from = Offset{0}});
+            if (!is_stored || !segment.custom_metadata.empty()) continue;
+            stored.push_back(
+                {segment.id, key, segment.start, segment.end,
+                 has_index_checksum(segment.id) ? std::optional(segment.size) : std::nullopt});
+        }
+        if (slice.is_over()) co_await slice.yield();
+        at = logs_.upper_bound(key);
+    }
+    co_return stored;
+}
+
+bool RemoteMetadata::has_segments(const Uuid& topic) const {
+    for (auto at = logs_.lower_bound({topic, PartitionIndex{0}});
+         at != logs_.end() && at->first.topic_id == topic; ++at) {
+        if (!at->second.segments().empty()) return true;
+    }
+    return false;
 }
 
 Task<broker::StoreUse> RemoteMetadata::store_use() {

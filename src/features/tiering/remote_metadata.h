@@ -45,7 +45,10 @@ public:
                        std::vector<RemoteSegment> segments,
                        SegmentState state);
 
-    // As in broker::RemoteLogs, on the first shard.
+    // As in broker::RemoteLogs.
+    Task<broker::StoredSegments> stored_segments();
+    [[nodiscard]] bool has_segments(const Uuid& topic) const;
+    // The same, on the first shard.
     Task<broker::StoreUse> store_use();
     Task<Status> record_claim();
 

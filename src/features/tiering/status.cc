@@ -23,7 +23,6 @@ constexpr OperationNames kOperationNames[] = {
     {"read", "cannot read remote segments"},
     {"delete", "cannot delete remote segments"},
     {"verify", "keeps local segments, because it cannot read the remote copies"},
-    {"audit", "cannot find the remote segments"},
     {"replicate", "cannot start a replica behind the remote segments"}};
 
 /// Longer than a failover.

@@ -12,7 +12,7 @@
 
 namespace ottla::tiering {
 
-enum class Operation : uint8_t { access, metadata, upload, read, remove, verify, audit, replicate };
+enum class Operation : uint8_t { access, metadata, upload, read, remove, verify, replicate };
 
 class TieringStatus {
 public:

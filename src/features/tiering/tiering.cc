@@ -12,7 +12,6 @@
 #include "config/node_facts.h"
 #include "features/tiering/read/pending_reads.h"
 #include "features/tiering/read/replica_starter.h"
-#include "features/tiering/store_audit.h"
 #include "features/tiering/write/deleted_topics.h"
 #include "features/tiering/write/tiered_replicas.h"
 #include "shard/metadata_view.h"
@@ -72,6 +71,8 @@ public:
         CO_TRY(live.aborted, co_await aborted_across(log, from));
         co_return live;
     }
+    Task<broker::StoredSegments> stored_segments() override { return metadata_.stored_segments(); }
+    Task<bool> has_segments(Uuid topic) override { co_return metadata_.has_segments(topic); }
     Task<broker::StoreUse> store_use() override { return metadata_.store_use(); }
     Task<Status> record_claim() override { return metadata_.record_claim(); }
 
@@ -85,7 +86,6 @@ private:
     Task<Status> start() {
         background_.spawn(replicas_.run());
         background_.spawn(clean_up());
-        background_.spawn(audit_store(context_));
         co_return Status();
     }
     Task<Status> cancel_work() {

@@ -22,12 +22,30 @@ bool shares_time_slot(const BackupName& point, const BackupName& next, WallTime 
 
 }  // namespace
 
+MissingSegments::const_iterator first_needed(const MissingSegments& missing,
+                                             const RestorePoint& point) {
+    return std::ranges::find_if(missing, [&point](const auto& one) {
+        const PartitionBackupPtr backup = point.find(one.first);
+        return backup && backup->kind == PartitionBackup::Kind::segments &&
+               std::max(backup->log_start, one.second.start) <
+                   std::min(backup->end, one.second.end);
+    });
+}
+
+void PointHistory::set_missing_segments(const MissingSegments& missing) {
+    if (missing == missing_segments_) return;
+    *this = {};
+    missing_segments_ = missing;
+}
+
 void PointHistory::add(const RestorePoint& point) {
     const auto widen = [&name = point.name](auto& spans, const auto& key) {
         Span& span = spans.try_emplace(key, Span{name, name}).first->second;
         span = {std::min(span.first, name), std::max(span.last, name)};
     };
-    points_[point.name] = true;
+    points_[point.name] = first_needed(missing_segments_, point) == missing_segments_.end()
+                              ? State::has_segments
+                              : State::lacks_segments;
     widen(objects_, point.metadata.key);
     for (const auto& [id, backup] : point.partitions) {
         for (const Extent& extent : backup->extents) widen(objects_, extent.key);
@@ -36,7 +54,7 @@ void PointHistory::add(const RestorePoint& point) {
     }
 }
 
-void PointHistory::add_corrupt(const BackupName& name) { points_[name] = false; }
+void PointHistory::add_corrupt(const BackupName& name) { points_[name] = State::corrupt; }
 
 void PointHistory::keep_only(const PointList& list) {
     std::erase_if(points_, [&list](const auto& one) { return !list.points.contains(one.first); });
@@ -70,18 +88,25 @@ std::vector<BackupName> PointHistory::expired(const PointList& list,
                                               WallTime now) const {
     std::vector<BackupName> names;
     std::optional<BackupName> next_whole;
+    std::optional<BackupName> next_with_packs;
     size_t newer = 0;
     for (const auto& [name, size] : std::views::reverse(list.points)) {
         CHECK(knows(name), "every point was read");
+        ++newer;
+        if (name.time > now) continue;
+        const State state = points_.at(name);
+        const auto& next = state == State::has_segments ? next_whole : next_with_packs;
         const bool is_thinned =
-            ++newer > kUnthinnedPoints && next_whole && shares_time_slot(name, *next_whole, now);
-        const bool is_old = next_whole && now.value() - next_whole->time.value() >= retention_ms;
+            newer > kUnthinnedPoints && next && shares_time_slot(name, *next, now);
+        const bool is_old = next && now.value() - next->time.value() >= retention_ms;
         if ((is_thinned || is_old) && !list.held.contains(name)) names.push_back(name);
         const auto is_named = [&](const std::string& key) {
             const Span& span = objects_.at(key);
             return span.first <= name && name <= span.last;
         };
-        if (points_.at(name) && std::ranges::none_of(missing, is_named)) next_whole = name;
+        if (state == State::corrupt || std::ranges::any_of(missing, is_named)) continue;
+        next_with_packs = name;
+        if (state == State::has_segments) next_whole = name;
     }
     return names;
 }

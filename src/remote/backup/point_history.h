@@ -17,8 +17,23 @@
 
 namespace ottla::remote {
 
+/// From the first to the last segment of a partition that the store lacks.
+struct MissingRange {
+    Offset start;
+    Offset end;
+    Uuid last_segment;
+    bool operator==(const MissingRange&) const = default;
+};
+using MissingSegments = std::map<PartitionId, MissingRange>;
+
+/// The first of them that the point needs, or the end.
+MissingSegments::const_iterator first_needed(const MissingSegments& missing,
+                                             const RestorePoint& point);
+
 class PointHistory {
 public:
+    /// If they have changed, it forgets all points.
+    void set_missing_segments(const MissingSegments& missing);
     void add(const RestorePoint& point);
     /// It cannot be read, so it names nothing and is not whole.
     void add_corrupt(const BackupName& name);
@@ -33,7 +48,8 @@ public:
     [[nodiscard]] std::set<std::string> missing(const std::vector<ObjectInfo>& packs) const;
 
     /// A point expires `retention_ms` after the next whole one was written. Before that, all but the latest are
-    /// thinned out, to a distance of about an eighth of their age.
+    /// thinned out, to a distance of about an eighth of their age. One that lacks segments also gives way to the
+    /// next that lacks only segments. `now`: when the segments were looked for; later points do not count.
     [[nodiscard]] std::vector<BackupName> expired(const PointList& list,
                                                   const std::set<std::string>& missing,
                                                   int64_t retention_ms,
@@ -45,8 +61,10 @@ private:
         BackupName last;
     };
 
-    /// Whether each can be read.
-    std::map<BackupName, bool> points_;
+    enum class State : uint8_t { corrupt, lacks_segments, has_segments };
+
+    MissingSegments missing_segments_;
+    std::map<BackupName, State> points_;
     std::map<std::string, Span> objects_;
     std::map<std::pair<PartitionId, Offset>, Span> log_starts_;
 };

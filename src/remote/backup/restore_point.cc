@@ -33,7 +33,7 @@ auto stored_fields(Is<BackupReport> auto& of) {
 }
 auto stored_fields(Is<RestorePoint> auto& of) {
     return std::tie(of.owner, of.metadata, of.metadata_epoch, of.retention, of.partitions,
-                    of.purged, of.kept_starts, of.missing_packs);
+                    of.purged, of.kept_starts, of.missing_packs, of.changes);
 }
 
 class PointWriter {

@@ -78,6 +78,8 @@ struct RestorePoint {
     /// A ClusterHead. Its `end` and `written` are the offset and the time in the metadata log.
     Extent metadata;
     LeaderEpoch metadata_epoch{0};
+    /// Since the last point with other metadata (metadata_changes.h).
+    std::vector<std::string> changes;
     /// The defaults in effect on each broker (saved_metadata.h).
     std::map<BrokerId, metadata::ConfigValues> retention;
     PartitionBackups partitions;

@@ -234,6 +234,20 @@ Result<RemoteSegment> segment_of_manifest(const SegmentName& name, std::string_v
     return segment;
 }
 
+Buffer with_previous_segment(const Buffer& manifest, const Uuid& previous) {
+    // The plugin skips this last object, but refuses unknown fields outside it.
+    CHECK(manifest.text().ends_with("}}"), "a manifest ends with remoteLogSegmentMetadata");
+    return Buffer::copy_of(fmt::format(R"({},"ottlaPreviousId":"{}"}}}})",
+                                       manifest.text().substr(0, manifest.size() - 2),
+                                       to_string(previous)));
+}
+
+std::optional<Uuid> previous_segment_of(std::string_view json) {
+    const auto root = Json::parse(json);
+    const Json* const fields = root ? root->find("remoteLogSegmentMetadata") : nullptr;
+    return parse_uuid(fields == nullptr ? "" : fields->text("ottlaPreviousId").value_or(""));
+}
+
 Buffer encode_aborted_producers(const std::vector<ProducerId>& producers) {
     protocol::Writer out;
     out.array_size(producers.size(), protocol::Lengths::classic);

@@ -78,6 +78,11 @@ Result<RemoteSegment> segment_of_manifest(const SegmentName& name, std::string_v
 Buffer encode_aborted_producers(const std::vector<ProducerId>& producers);
 std::optional<std::vector<ProducerId>> decode_aborted_producers(const Buffer& bytes);
 
+/// For a manifest of `encode_objects`: names the segment that has the offset before its start. Disks that went
+/// back repeat offsets and leader epochs, so nothing else says which history a segment continues.
+Buffer with_previous_segment(const Buffer& manifest, const Uuid& previous);
+std::optional<Uuid> previous_segment_of(std::string_view json);
+
 struct SegmentObjects {
     Buffer indexes;
     Buffer manifest;

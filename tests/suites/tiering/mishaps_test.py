@@ -4,6 +4,7 @@
 import base64
 import contextlib
 import pathlib
+import re
 import shutil
 import time
 
@@ -171,6 +172,90 @@ class History(Mishap):
         self.assert_refused(node, "the history after the loss", "--at", held, "--reattach")
         restore(node, "--release", held)
         self.assert_restores(node, LINES * 2, LINES * 2, "--at", held, "--reattach", "--accept-loss")
+
+    def test_histories_are_told_apart_although_the_clock_went_back(self):
+        for length in (7, 10):  # With 10, their segments end at the same offsets.
+            self.prefix += "-next"
+            self.settings = seaweed.settings(self.proxy.url, self.prefix)
+            node = self.started()
+            node.stop()
+            shutil.copytree(node.data, node.data + ".old")
+            node.start()
+            self.write(node)
+            lose_disks(node)
+            shutil.move(node.data + ".old", node.data)
+            earlier, last_good = set(self.keys("t-")), str(points(node)[-1]["time"])
+            node.start()
+            self.write(node, ["other"] * length)
+            wait_until_remote(node, "t")
+            self.write(node, ["other"] * length)
+            lose_disks(node)
+            for key in set(self.keys("t-")) - earlier:
+                S3.put(key, re.sub(rb'(?<="eventTimestampMs":)\d+', b"1000", S3.get(key)))
+            options = ("--at", last_good, "--reattach")
+            self.assert_refused(node, "a conflicting history", *options)
+            self.assert_restores(node, LINES * 2, LINES * 2, *options, "--accept-loss")
+
+    def test_the_last_point_that_has_all_its_segments_does_not_expire(self):
+        node = self.started("ottla.backup.retention.ms=600000")
+        self.write(node)
+        S3.delete(next(key for key in self.keys("t-") if f"/{10:020}-" in key))
+        wait_until(lambda: "no new restore point is whole" in doctor(node))
+        [*_, whole] = [point["time"] for point in points(node) if point["whole"]]
+        configure(node, "ottla.backup.retention.ms=0")
+        wait_until(lambda: points(node)[0]["time"] >= whole)
+        wait_for_points(node)
+        self.assertEqual([point["time"] for point in points(node) if point["whole"]], [whole])
+
+    def test_a_clone_of_a_live_disk_is_noticed_and_erases_nothing(self):
+        live = self.started("ottla.trash.retention.ms=60000")
+        wait_until_remote(live, "t")
+        live.stop()
+        clone = Broker(*FAST, *self.settings)
+        shutil.copytree(live.data, clone.data)
+        live.start()
+        wait_for_points(live, 1)
+        with clone:
+            for topic in ("t", "table"):
+                cli(clone, "topic", "delete", topic)
+                self.assertEqual(cli(clone, "topic", "purge", topic, "--timeout-ms", "3000", check=False).returncode, 1)
+            wait_until(lambda: "a copy of its disks" in doctor(clone) and "a second process" in doctor(live))
+            self.write(live)
+        wait_until(lambda: set(states(live).values()) == {"good"})
+        lose_disks(live)
+        self.assert_restores(live, LINES * 2, LINES * 2)
+
+    def test_a_purge_succeeds_only_when_no_restore_can_undo_it(self):
+        node = self.started("ottla.trash.retention.ms=60000")
+        self.proxy.denied = {"PUT"}
+        cli(node, "topic", "delete", "t")
+        refused = cli(node, "topic", "purge", "t", "--timeout-ms", "2000", check=False).stderr.decode()
+        self.assertIn("a restore would bring the topic back", refused)
+        self.proxy.denied = set()
+        cli(node, "topic", "purge", "t", "--id=" + re.search(r"--id (\S{22})", refused)[1])
+        lose_disks(node)
+        self.assertEqual(self.keys("t-"), [])
+        self.assertNotIn(("t", 0), report_of(restore(node)))
+
+    def test_the_list_verifies_the_copies(self):
+        node = self.started()
+        lose_disks(node)
+        for key in self.keys(".ottla/packs"):
+            S3.put(key, S3.get(key).replace(b"line-3", b"line-X"))
+        self.assertRegex(points(node)[-1]["damage"] or "", "table-0: .*checksum mismatch")
+
+    def test_older_metadata_names_what_it_lacks_and_lets_nothing_expire(self):
+        node = self.started()
+        earlier = set(self.keys(".ottla/packs"))
+        cli(node, "config", "alter", "topic", "t", "--set", "retention.bytes=123456789")
+        create(node, "plain", [])
+        wait_for_backup(node, "plain")
+        lose_disks(node)
+        for key in set(self.keys(".ottla/packs")) - earlier:
+            S3.delete(key)
+        warnings = restore(node).stderr.decode()
+        for text in ("lacks retention.bytes of topic t: 123456789", "lacks topic plain", "retention is paused"):
+            self.assertIn(text, warnings)
 
     def test_a_copy_of_a_store_in_use_restores_or_says_what_it_lacks(self):
         node = self.started()

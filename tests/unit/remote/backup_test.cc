@@ -6,6 +6,7 @@
 #include "remote/backup/log_copy.h"
 #include "remote/backup/point_history.h"
 #include "remote/backup/point_merge.h"
+#include "remote/backup/roll_call.h"
 #include "remote/backup/saved_metadata.h"
 
 namespace ottla::remote {
@@ -89,6 +90,8 @@ public:
     BackupName add(int64_t time, int64_t retention_ms) {
         RestorePoint point{.name = {0, ++serial, WallTime{time}, 0}};
         point.metadata.key = pack_key(point.name, "metadata");
+        point.partitions[{}] = std::make_shared<const PartitionBackup>(
+            PartitionBackup{.kind = PartitionBackup::Kind::segments, .end = Offset{time}});
         history.add(point);
         list.points[point.name] = 1;
         if (are_damaged) missing.insert(point.metadata.key);
@@ -128,6 +131,69 @@ TEST_F(PointHistoryTest, KeepsHeldPointsAndTheNewestWholeOne) {
         EXPECT_EQ(list.points.contains(name), name != expired);
         EXPECT_EQ(history.names(pack_key(name, "metadata")), name != expired);
     }
+}
+
+TEST_F(PointHistoryTest, KeepsTheLastPointBeforeAMissingSegmentAndNotAllAfterIt) {
+    history.set_missing_segments({{{}, {Offset{2 * kHour}, Offset{3 * kHour}, {}}}});
+    for (int64_t hour = 0; hour < 9; ++hour) add(hour * kHour, 0);
+    EXPECT_EQ(list.points.size(), 2U);
+    EXPECT_EQ(list.points.begin()->first.time, WallTime{2 * kHour});
+}
+
+class RollCallTest : public testing::Test {
+public:
+    using enum RollCall::Standing;
+
+    void run(const std::vector<RollCall*>& processes, int rounds) {
+        for (int round = 0; round < rounds; ++round) {
+            for (RollCall* process : processes) {
+                const auto actions = process->on_listing(marks, 1000);
+                if (actions.write)
+                    marks.push_back(ProcessMark::parse(actions.write->name()).value());
+                for (const ProcessMark& mark : actions.remove) std::erase(marks, mark);
+            }
+        }
+    }
+
+    std::vector<ProcessMark> marks;
+    RollCall first{9, 1};
+};
+
+TEST_F(RollCallTest, ARestartWritesAtOnceAndOutlastsALateWriteOfTheDeadProcess) {
+    run({&first}, 2);
+    EXPECT_EQ(first.standing(), alone);
+    RollCall next(2, 1);
+    run({&next}, 3);
+    EXPECT_EQ(next.standing(), unconfirmed);
+    ++marks.front().beat;
+    run({&next}, 4);
+    EXPECT_EQ(next.standing(), alone);
+    EXPECT_EQ(marks.size(), 1U);
+}
+
+TEST_F(RollCallTest, ACloneNeverWritesEvenWhileTheOriginalRestarts) {
+    run({&first}, 2);
+    RollCall clone(2, 2);
+    for (int round = 0; round < 9; ++round) {
+        run({&clone, &first}, 1);
+        EXPECT_EQ(clone.standing(), round < 2 ? waiting : second_of_two);
+    }
+    EXPECT_EQ(first.standing(), first_of_two);
+    run({&clone}, 9);
+    RollCall restarted(3, 1);
+    run({&clone, &restarted}, 9);
+    EXPECT_EQ(clone.standing(), second_of_two);
+    EXPECT_EQ(restarted.standing(), first_of_two);
+    run({&restarted}, 4);
+    EXPECT_EQ(restarted.standing(), alone);
+}
+
+TEST_F(RollCallTest, SilenceCountsOnlyWhileItsOwnMarkIsStored) {
+    run({&first}, 2);
+    RollCall clone(2, 2);
+    for (int round = 0; round < 9; ++round)
+        EXPECT_TRUE(clone.on_listing(marks, 1000).remove.empty());
+    EXPECT_EQ(clone.standing(), waiting);
 }
 
 TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {

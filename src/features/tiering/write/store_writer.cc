@@ -126,6 +126,14 @@ Task<Status> StoreWriter::copy_in_order(OpenCopies& copies,
 
 Task<Status> StoreWriter::finish_copy(OpenCopies& copies, Offset start) {
     OpenCopies::Copy& open = copies.by_start.at(start);
+    if (open.stage < Stage::is_linked) {
+        const PartitionKey key = key_of(copies.partition);
+        CO_TRY(replication::Partition* const partition, context_.partition(key));
+        if (const auto* previous =
+                context_.metadata.of(key).covering(start - 1, lineage_of(partition->log())))
+            open.manifest = remote::with_previous_segment(open.manifest, previous->id);
+        open.stage = Stage::is_linked;
+    }
     if (open.stage < Stage::has_manifest) {
         // The upload may have taken long, and a restore may have taken the store meanwhile.
         CO_TRY_STATUS(co_await context_.guard->check_owner());

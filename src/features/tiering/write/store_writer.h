@@ -25,7 +25,14 @@ struct OpenCopies {
         RemoteSegment segment;
         Buffer leader_epochs;
         /// A retry skips what an earlier attempt has done.
-        enum class Stage : uint8_t { started, within_quota, has_log, has_indexes, has_manifest };
+        enum class Stage : uint8_t {
+            started,
+            within_quota,
+            has_log,
+            has_indexes,
+            is_linked,
+            has_manifest
+        };
         Stage stage = Stage::started;
         Buffer manifest;
     };

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/backup/clone_guard.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
+
+#include "config/node_facts.h"
+#include "shard/controller_client.h"
+
+namespace ottla::backup {
+
+namespace {
+
+uint64_t place_of(const broker::NodeFacts& node) {
+    std::string text = node.host_name;
+    for (const auto* listeners : {&node.listeners, &node.advertised}) {
+        for (const broker::ListenerConfig& one : *listeners)
+            text += fmt::format(" {}:{}", one.host, one.port);
+    }
+    return remote::content_hash(Buffer::copy_of(text));
+}
+
+}  // namespace
+
+CloneGuard::CloneGuard(const broker::Services& services, remote::BackupStore& store)
+    : services_(services),
+      store_(store),
+      roll_(store.runtime().random(), place_of(services.node)) {}
+
+Task<> CloneGuard::run_round(uint32_t generation, std::chrono::milliseconds interval) {
+    // A broker that is cut off from its cluster must not hold up its replacement.
+    const broker::NodeReport node = co_await services_.controller.report();
+    if (node.active_controller != kNoBroker) last_round_ = co_await call_roll(generation, interval);
+}
+
+Task<Status> CloneGuard::call_roll(uint32_t generation, std::chrono::milliseconds interval) {
+    const std::string folder =
+        fmt::format("{}{}-{}/", remote::kProcessesFolder, generation, services_.node.id.value());
+    CO_TRY(const std::vector<ObjectInfo> objects, co_await store_.list(folder));
+    std::vector<remote::ProcessMark> marks;
+    for (const ObjectInfo& object : objects) {
+        if (const auto mark =
+                remote::ProcessMark::parse(object.key.substr(object.key.rfind('/') + 1)))
+            marks.push_back(*mark);
+    }
+    const auto actions = roll_.on_listing(marks, static_cast<uint64_t>(interval.count()));
+    if (actions.write)
+        CO_TRY_STATUS(co_await store_.write(folder + actions.write->name(), Buffer()));
+    std::vector<std::string> keys;
+    keys.reserve(actions.remove.size());
+    for (const remote::ProcessMark& mark : actions.remove) keys.push_back(folder + mark.name());
+    co_return co_await store_.remove(std::move(keys));
+}
+
+Status CloneGuard::may_write() const {
+    if (roll_.standing() == Standing::second_of_two)
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("an earlier process was using the store as broker {}, so this one "
+                                "is taken for a copy of its disks, and writes nothing there. "
+                                "For a drill, use `ottla restore --rehearse`; if this is the real "
+                                "broker, stop the other and restart this one",
+                                services_.node.id.value()));
+    if (roll_.standing() != Standing::waiting) return {};
+    TRY_STATUS(last_round_);
+    return fail(ErrorCode::would_block);
+}
+
+bool CloneGuard::may_delete() const { return roll_.standing() == Standing::alone; }
+
+std::optional<std::string> CloneGuard::problem() const {
+    if (roll_.standing() != Standing::first_of_two) return std::nullopt;
+    return fmt::format(
+        "a second process uses the remote store as broker {}, as from a copy of its disks; neither "
+        "deletes anything there until one is stopped",
+        services_.node.id.value());
+}
+
+}  // namespace ottla::backup

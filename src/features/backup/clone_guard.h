@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// CloneGuard: keeps a broker that runs from a copy of a live broker's disks from harming their store.
+// Both are the same cluster to Ownership. This does the requests of a RollCall, on the first shard.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "remote/backup/backup_store.h"
+#include "remote/backup/roll_call.h"
+#include "shard/services.h"
+
+namespace ottla::backup {
+
+class CloneGuard {
+public:
+    CloneGuard(const broker::Services& services, remote::BackupStore& store);
+
+    /// The next one must be at least `interval` later.
+    Task<> run_round(uint32_t generation, std::chrono::milliseconds interval);
+    /// would_block: that is not known yet.
+    [[nodiscard]] Status may_write() const;
+    [[nodiscard]] bool may_delete() const;
+    /// Of the first of two processes. The second one's is the error of `may_write`.
+    [[nodiscard]] std::optional<std::string> problem() const;
+
+private:
+    using Standing = remote::RollCall::Standing;
+
+    Task<Status> call_roll(uint32_t generation, std::chrono::milliseconds interval);
+
+    const broker::Services& services_;
+    remote::BackupStore& store_;
+    remote::RollCall roll_;
+    Status last_round_;
+};
+
+}  // namespace ottla::backup
