@@ -10,6 +10,7 @@ ottla_module(node PROTOCOL COLD
         partitions/log_placement.cc partitions/partition_work.cc partitions/tiered_topics.cc
         membership/address_check.cc membership/membership.cc
         membership/node_registration.cc membership/quorum_watch.cc membership/registrations.cc membership/stall_watch.cc
+        membership/traffic_meter.cc
         membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
     UNIT partitions/trash.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc

@@ -134,7 +134,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));
         metadata_.watch_stalls();
-        runtime.spawn(report_usage(lifecycle_, control_, membership_));
+        runtime.spawn(report_usage(lifecycle_, control_, frontend_, membership_));
     }
     requests_.assign_misplaced();
     partitions_.inventory().report_strays();

@@ -42,6 +42,7 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"assign-unreleased-task", {"quorum-streams"}, {"is active twice"}},
     // No restore point is held when the cluster has lost something without a deletion.
     {"backup-follows-loss", {"backup"}, {"is gone without a decision"}},
+    {"balancer-follows-swings", {"load"}, {"back and forth"}},
     // After one sweep over all logs no file is asked whether its bytes arrived.
     {"believe-sync-all", {"storage", "points"}, {kFileCorrupt}},
     // An offset commit counts whatever generation the member is in.

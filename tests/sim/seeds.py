@@ -24,7 +24,8 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Where the minutes go. A seed takes very different times: 0.02 s of `storage`, 3 s and more of `points`.
-SHARES = {"backup": 1, "cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 2, "points": 2,
+SHARES = {"load": 1,
+          "backup": 1, "cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 2, "points": 2,
           "quorum-streams": 1,
           "quorum-balancer": 1, "quorum-queue": 1, "quorum-tiering": 2, "quorum-registry": 1, "quorum-trash": 1,
           "quorum": 3, "quorum-groups": 1, "quorum-transactions": 1, "overload": 1, "fencing": 1,
@@ -32,12 +33,13 @@ SHARES = {"backup": 1, "cluster": 3, "groups": 1, "transactions": 1, "storage": 
           "mirror": 2}
 # Seeds that one process is given at a time: few, so that all end together, and the covered range has no holes.
 BLOCK = {"backup": 10, "points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
-         "recovery": 10, "mirror": 5,
+         "recovery": 10, "mirror": 5, "load": 5,
          "quorum-balancer": 5, "quorum-queue": 10, "quorum-tiering": 10, "quorum-registry": 10, "quorum-trash": 10,
          "quorum-streams": 20, "fencing": 50, "quorum-share": 20, "quorum-expiry": 10, "transaction-points": 1,
          "quorum-mixed": 5}
 # The counts of --fixed, which every CI run has.
-FIXED = {"backup": 10, "echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50,
+FIXED = {"load": 3,
+         "backup": 10, "echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50,
          "transactions": 50,
          "transaction-points": 1, "overload": 6, "fencing": 20, "quorum": 60, "quorum-groups": 25,
          "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10, "quorum-trash": 10,

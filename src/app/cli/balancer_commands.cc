@@ -80,6 +80,18 @@ void print_moves(Session session, const BalancerStatus& status, std::string_view
     if (more > 0) notice(fmt::format("{} more moves are planned", more));
 }
 
+void print_loads(Session session, const BalancerStatus& status) {
+    Rows rows{.columns = {"broker", "stored_bytes", "write_rate", "client_rate"}, .rows = {}};
+    const auto rate_cell = [](int64_t bytes) {
+        return Shown{byte_size(bytes) + "/s", std::to_string(bytes)};
+    };
+    for (const auto& load : status.loads)
+        rows.rows.push_back({int64_t{load.broker_id}, size_cell(load.stored),
+                             rate_cell(load.written), rate_cell(load.served)});
+    print(render(rows, session.format));
+    if (!status.uneven.empty()) notice(status.uneven);
+}
+
 const char* goal_state(const GoalStatus& goal) {
     if (!goal.is_enabled) return "off";
     if (goal.running > 0) return "moving";
@@ -95,10 +107,15 @@ const std::string& goal_reason(const GoalStatus& goal) {
 class DescribeBalancer final : public Command {
 public:
     bool lists_moves = false;
+    bool lists_loads = false;
 
     Task<Status> run(Session session) override {
         const std::vector<int32_t> none;
         CO_TRY(const BalancerStatus status, co_await request_status_once(session, none));
+        if (lists_loads) {
+            print_loads(session, status);
+            co_return Status();
+        }
         if (lists_moves) {
             print_moves(session, status, "");
             co_return Status();
@@ -106,10 +123,12 @@ public:
         Rows rows{.columns = {"goal", "state", "running", "planned", "bytes_left", "why"},
                   .rows = {}};
         for (const GoalStatus& goal : status.goals) {
-            rows.rows.push_back(
-                {goal.name, goal_state(goal), goal.running, goal.planned,
-                 size_cell(goal.bytes_left),
-                 goal.is_enabled ? goal_reason(goal) : "ottla.balancer.mode is " + status.mode});
+            const bool is_at_rest =
+                goal.name == "balance" && goal.running == 0 && goal_reason(goal).empty();
+            const std::string& why = is_at_rest ? status.uneven : goal_reason(goal);
+            rows.rows.push_back({goal.name, goal_state(goal), goal.running, goal.planned,
+                                 size_cell(goal.bytes_left),
+                                 goal.is_enabled ? why : "ottla.balancer.mode is " + status.mode});
         }
         print(render(rows, session.format));
         for (const auto& broker : status.leaving)
@@ -253,6 +272,9 @@ private:
 Result<std::unique_ptr<Command>> read_balancer(Arguments& arguments) {
     auto command = std::make_unique<DescribeBalancer>();
     command->lists_moves = arguments.flag("--moves");
+    command->lists_loads = arguments.flag("--load");
+    if (command->lists_moves && command->lists_loads)
+        return usage_error("--moves and --load exclude each other");
     return command;
 }
 

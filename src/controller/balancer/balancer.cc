@@ -24,6 +24,8 @@ BalancerStatus status_of(const Plan& plan,
                          size_t max_moves) {
     BalancerStatus status;
     status.goals.assign(plan.goals.begin(), plan.goals.end());
+    status.loads = plan.broker_loads;
+    status.uneven = plan.uneven;
     const auto list = [&](const BalancerMove& move, bool is_running, int64_t bytes, int64_t left) {
         if (status.moves.size() == max_moves) return;
         status.moves.push_back({image.topic(move.topic)->name, move.partition.value(),
@@ -61,8 +63,12 @@ void Balancer::observe(Instant now) {
     const metadata::MetadataImage& image = controller_.image();
     BalancerOptions options = BalancerOptions::from(controller_.settings(), image);
     if (controller_.view().faults.planted("repair-without-delay")) options.repair_delay = {};
+    options.resists_swings = !controller_.view().faults.planted("balancer-follows-swings");
     if (options == options_ && brokers_.is_same(image.brokers)) return;
     is_stale_ = true;
+    // With other brokers, a return is no longer a step back.
+    if (image.brokers.size() != brokers_.size() || options.decommission != options_.decommission)
+        seen_.departures.clear();
     options_ = std::move(options);
     for (const auto& [id, broker] : std::exchange(brokers_, image.brokers)) {
         if (image.broker(id) != nullptr) continue;
@@ -94,6 +100,11 @@ PlanInput Balancer::plan_input(Instant now) {
 void Balancer::adopt(Plan plan) {
     plan_ = std::move(plan);
     seen_.offline = plan_.offline;
+    seen_.loads = plan_.loads;
+    std::erase_if(seen_.departures, [this](const auto& one) {
+        return (seen_.loads->sampled_at() - one.second) / LoadHistory::kLongHold >
+               options_.interval;
+    });
 }
 
 std::string Balancer::describe(const BalancerMove& move) const {
@@ -161,7 +172,7 @@ void Balancer::track_progress(std::vector<BalancerMove>& running, Instant now) {
     if (!ended.empty() && plan_.moves.empty()) is_stale_ = true;
 }
 
-void Balancer::start_moves(std::vector<BalancerMove>& running, Effects& effects) {
+void Balancer::start_moves(std::vector<BalancerMove>& running, Instant now, Effects& effects) {
     const metadata::MetadataImage& image = controller_.image();
     std::map<BrokerId, int64_t> load;
     // A partition's moves start in their order, one after the other.
@@ -191,6 +202,10 @@ void Balancer::start_moves(std::vector<BalancerMove>& running, Effects& effects)
             !std::ranges::equal(partition->replicas, planned.before, {}, &BrokerId::value) ||
             (move.goal == Goal::repair && partition->in_isr(move.from)))
             return true;
+        if (planned.is_for_load && options_.resists_swings &&
+            seen_.departures.size() < kMaxDepartures)
+            seen_.departures[{
+                {move.topic, move.partition}, move.from, !partition->has_replica(move.to)}] = now;
         controller::PartitionGoal goal(*partition);
         if (!partition->has_replica(move.to)) {
             goal.replicas.push_back(move.to);
@@ -230,7 +245,7 @@ Balancer::Effects Balancer::next(Instant now) {
         is_stale_ = true;
         return true;
     });
-    if (!is_stale_) start_moves(running, effects);
+    if (!is_stale_) start_moves(running, now, effects);
     track_progress(running, now);
     const std::string* const stored =
         image.config_value(metadata::ResourceType::broker, "", metadata::kBalancerMoves);

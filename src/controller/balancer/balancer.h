@@ -34,6 +34,8 @@ class Balancer {
 public:
     /// Of the cluster. Their list fits into one config value.
     static constexpr size_t kMaxRunningMoves = 500;
+    /// Moves for load that it remembers. Beyond that, the steadiness of LoadHistory alone prevents returns.
+    static constexpr size_t kMaxDepartures = 10'000;
     static constexpr Duration kUnregisterDelay = std::chrono::minutes(1);
     static constexpr Duration kProgressInterval = std::chrono::minutes(1);
 
@@ -79,7 +81,7 @@ private:
     /// Empty if the move goes on.
     [[nodiscard]] std::string_view why_cancel(const BalancerMove& move, Instant now) const;
     void track_progress(std::vector<BalancerMove>& running, Instant now);
-    void start_moves(std::vector<BalancerMove>& running, Effects& effects);
+    void start_moves(std::vector<BalancerMove>& running, Instant now, Effects& effects);
     void change(const BalancerMove& move, controller::PartitionGoal goal, Effects& effects) const;
     [[nodiscard]] std::string describe(const BalancerMove& move) const;
 

@@ -66,6 +66,7 @@ std::set<int32_t> Placement::live() const {
 }
 
 void Placement::move(size_t partition, size_t from, size_t to) {
+    if (guard_ != nullptr) guard_->before_step(partition, from, to);
     steps_.push_back(
         {partition, layout_.brokers(partition), node(from).place.broker, node(to).place.broker});
     Layout::Replicas replicas = layout_.replicas(partition);
@@ -75,6 +76,7 @@ void Placement::move(size_t partition, size_t from, size_t to) {
 
 void Placement::lead(size_t partition, size_t leader) {
     Layout::Replicas to = layout_.replicas(partition);
+    if (guard_ != nullptr) guard_->before_step(partition, to.front(), leader);
     std::iter_swap(to.begin(), std::ranges::find(to, leader));
     layout_.set_replicas(partition, std::move(to));
 }
@@ -248,7 +250,8 @@ bool Placement::level_replica(size_t partition, const Pass& pass) {
         const Layout::Count taken = node(taker).replicas;
         const bool evens_out = has_surplus && levels(held, taken) &&
                                held.first - taken.first >= pass.topic_gap &&
-                               (pass.total_surplus < 0 || taken.second <= mean.second);
+                               (pass.total_surplus < 0 || taken.second <= mean.second) &&
+                               is_allowed(partition, giver, taker);
         if (gain < 0 || (gain == 0 && !evens_out)) continue;
         from = giver;
         to = taker;
@@ -284,7 +287,8 @@ bool Placement::level_leader(size_t partition) {
     size_t next = Layout::kNone;
     for (const size_t replica : layout_.replicas(partition)) {
         if (!node(replica).place.is_fenced &&
-            (next == Layout::kNone || node(replica).leaders < node(next).leaders))
+            (next == Layout::kNone || node(replica).leaders < node(next).leaders) &&
+            is_allowed(partition, layout_.replicas(partition).front(), replica))
             next = replica;
     }
     if (next == Layout::kNone) return false;
@@ -306,7 +310,9 @@ bool Placement::pass_lead_on(std::span<const size_t> of_topic, size_t from) {
             const Layout::Replicas& replicas = layout_.replicas(partition);
             if (replicas.empty() || takes[replicas.front()] == Layout::kNone) continue;
             for (const size_t replica : replicas) {
-                if (node(replica).place.is_fenced || takes[replica] != Layout::kNone) continue;
+                if (node(replica).place.is_fenced || takes[replica] != Layout::kNone ||
+                    !is_allowed(partition, replicas.front(), replica))
+                    continue;
                 takes[replica] = partition;
                 ++reached;
                 if (node(replica).leaders < node(taker).leaders) taker = replica;

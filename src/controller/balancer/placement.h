@@ -65,6 +65,20 @@ public:
     };
     enum class Obstacle : uint8_t { none, brokers, racks, space };
 
+    /// Sees each step between two nodes, and can refuse those that only even out counts. If `to` is a replica already, the
+    /// step changes the preferred leader.
+    class Guard {
+    public:
+        [[nodiscard]] virtual bool allows(size_t partition, size_t from, size_t to) const = 0;
+        virtual void before_step(size_t partition, size_t from, size_t to) = 0;
+
+    protected:
+        ~Guard() = default;
+    };
+
+    void set_guard(Guard* guard) { guard_ = guard; }
+    /// Between two nodes. The caller has checked the space and the racks.
+    void move(size_t partition, size_t from, size_t to);
     /// Moves the partition's replica off `broker`.
     Obstacle replace(size_t partition, int32_t broker);
     /// Moves replicas out of racks that have too many of them.
@@ -86,7 +100,9 @@ private:
 
     [[nodiscard]] std::set<int32_t> live() const;
     [[nodiscard]] const Layout::Node& node(size_t index) const { return layout_.nodes()[index]; }
-    void move(size_t partition, size_t from, size_t to);
+    [[nodiscard]] bool is_allowed(size_t partition, size_t from, size_t to) const {
+        return guard_ == nullptr || guard_->allows(partition, from, to);
+    }
     void lead(size_t partition, size_t leader);
     /// Notes it as left if not.
     bool can_move(size_t partition);
@@ -101,6 +117,7 @@ private:
 
     const std::vector<PlacedPartition> before_;
     Layout layout_;
+    Guard* guard_ = nullptr;
     std::vector<Step> steps_;
     std::vector<Left> left_;
 };

@@ -9,7 +9,7 @@
 
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
-#include "controller/balancer/placement.h"
+#include "controller/balancer/load_leveler.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
 #include "ottla/check.h"
@@ -44,6 +44,7 @@ public:
     Plan run() && {
         std::vector<PlacedPartition> partitions = read_partitions();
         placement_.emplace(read_brokers(), std::move(partitions));
+        read_loads();
         if (is_paused()) return std::move(plan_);
         if (options_.enables(Goal::repair)) repair();
         decommission();
@@ -53,7 +54,10 @@ public:
             note(Goal::racks, partition, placement_->spread(partition));
         add_steps(Goal::racks);
         relieve_disks();
-        balance();
+        // Until the traffic is known, even counts could undo what an earlier controller has done for it.
+        const bool waits = may_optimize && plan_.loads->is_warming_up();
+        if (waits) plan_.of(Goal::balance).waiting = "the traffic is being measured";
+        if (!waits || input_.is_preview) balance();
         return std::move(plan_);
     }
 
@@ -87,6 +91,7 @@ private:
                     state->leader != kNoBroker && state->isr.size() == state->replicas.size();
                 if (may_move && is_whole && !source.is_moving())
                     movable_.push_back(partitions.size());
+                if (may_move && source.is_moving()) moving_.push_back(partitions.size());
                 if (!is_whole) incomplete_.push_back(partitions.size());
                 partitions.push_back(read_partition(name, source));
             }
@@ -141,6 +146,25 @@ private:
         return places;
     }
 
+    void read_loads() {
+        plan_.loads = input_.seen.loads;
+        if (!input_.is_preview && wait_until(plan_.loads->sampled_at() + options_.interval) == 0)
+            plan_.loads = std::make_shared<LoadHistory>(plan_.loads->sampled(
+                image_, input_.seen.usage, input_.now, options_.resists_swings));
+        loads_.reserve(sources_.size());
+        for (size_t partition = 0; partition < sources_.size(); ++partition) {
+            Load& load = loads_.emplace_back(plan_.loads->of(sources_[partition].id));
+            load[kStored] = std::max(load[kStored], placement_->before()[partition].bytes);
+        }
+        const std::vector<Load> brokers = broker_loads(placement_->layout(), loads_);
+        for (size_t i = 0; i < brokers.size(); ++i) {
+            const Layout::Node& node = placement_->layout().nodes()[i];
+            if (node.is_target)
+                plan_.broker_loads.push_back({node.place.broker, brokers[i][kStored],
+                                              brokers[i][kWritten], brokers[i][kServed]});
+        }
+    }
+
     /// The seconds until then, when the plan is made again. 0 if it has passed.
     int64_t wait_until(Instant time) {
         if (time <= input_.now) return 0;
@@ -179,10 +203,28 @@ private:
         return missing;
     }
 
+    /// A broker that is down holds up the other goals until its replicas are repaired, but not with those that cannot be.
+    BrokerId awaited_broker() {
+        const std::vector<int32_t> missing = missing_brokers();
+        if (missing.empty()) return kNoBroker;
+        if (missing.size() >= image_.live_brokers().size() || plan_.of(Goal::repair).planned > 0)
+            return BrokerId{missing.front()};
+        for (const size_t partition : incomplete_) {
+            const metadata::Partition& state = *sources_[partition].state;
+            for (const int32_t id : missing) {
+                const BrokerId broker{id};
+                if (state.leader != kNoBroker && state.has_replica(broker) &&
+                    wait_until(input_.seen.down_at(broker) + options_.repair_delay) > 0)
+                    return broker;
+            }
+        }
+        return kNoBroker;
+    }
+
     bool is_quiet() {
         std::string why;
-        if (const std::vector<int32_t> missing = missing_brokers(); !missing.empty()) {
-            why = fmt::format("broker {} is down", missing.front());
+        if (const BrokerId awaited = awaited_broker(); awaited != kNoBroker) {
+            why = fmt::format("broker {} is down", awaited.value());
         } else if (const int64_t seconds =
                        wait_until(input_.seen.last_change + kQuietIntervals * options_.interval)) {
             why = fmt::format("the brokers or the controller have changed; it starts in {} s",
@@ -248,7 +290,7 @@ private:
               "a new replica goes to a broker that takes replicas");
     }
 
-    void add(Goal goal, Placement::Step step, int64_t bytes) {
+    void add(Goal goal, Placement::Step step, int64_t bytes, bool is_for_load = false) {
         check_step(step);
         ++plan_.of(goal).planned;
         plan_.of(goal).bytes_left += bytes;
@@ -256,7 +298,8 @@ private:
         const auto& [topic, index] = sources_[step.partition].id;
         plan_.moves.push_back({{topic, index, BrokerId{step.from}, BrokerId{step.to}, goal},
                                std::move(step.before),
-                               bytes});
+                               bytes,
+                               is_for_load});
     }
 
     void add_steps(Goal goal) {
@@ -386,9 +429,52 @@ private:
             broker.value(), options_.disk_max_percent);
     }
 
-    void balance() {
+    [[nodiscard]] LoadLeveler::Barred barred_returns() const {
+        LoadLeveler::Barred barred;
+        const auto& departures = input_.seen.departures;
+        for (size_t partition = 0; partition < sources_.size() && !departures.empty();
+             ++partition) {
+            const PartitionId& id = sources_[partition].id;
+            for (auto at = departures.lower_bound({id, kNoBroker, false});
+                 at != departures.end() && std::get<PartitionId>(at->first) == id; ++at)
+                barred.emplace(partition,
+                               placement_->layout().node_of(std::get<BrokerId>(at->first).value()),
+                               std::get<bool>(at->first));
+        }
+        return barred;
+    }
+
+    /// Changes of leaders go first, unless their partition has a replica to move.
+    void level_load(LoadLeveler& leveler) {
         placement_->level_replicas(movable_);
-        add_steps(Goal::balance);
+        std::vector<Placement::Step> steps = placement_->take_steps();
+        const size_t for_counts = steps.size();
+        leveler.level(movable_, moving_);
+        std::ranges::move(placement_->take_steps(), std::back_inserter(steps));
+        const Layout& layout = placement_->layout();
+        std::vector<Placement::Step> later;
+        for (const size_t partition : movable_) {
+            if (leveler.leader_of(partition) == layout.replicas(partition).front()) continue;
+            const std::vector<int32_t> brokers = layout.brokers(partition);
+            Placement::Step step{partition, brokers, brokers.front(),
+                                 layout.nodes()[leveler.leader_of(partition)].place.broker};
+            if (brokers == placement_->before()[partition].replicas) {
+                add(Goal::balance, std::move(step), 0, true);
+            } else {
+                later.push_back(std::move(step));
+            }
+        }
+        for (size_t i = 0; i < steps.size(); ++i) {
+            const int64_t bytes = placement_->before()[steps[i].partition].bytes;
+            add(Goal::balance, std::move(steps[i]), bytes, i >= for_counts);
+        }
+        for (Placement::Step& step : later) add(Goal::balance, std::move(step), 0, true);
+        if (plan_.moves.empty()) plan_.uneven = leveler.describe_unevenness();
+    }
+
+    void balance() {
+        LoadLeveler leveler(*placement_, loads_, barred_returns());
+        level_load(leveler);
         const Layout& layout = placement_->layout();
         for (const Layout::Node& node : layout.nodes()) {
             if (!node.is_target || node.replicas.second >= layout.mean_replicas().second ||
@@ -399,7 +485,7 @@ private:
                 "ottla.balancer.disk.max.percent ({})",
                 node.place.broker, kMarginPercent, options_.disk_max_percent);
         }
-        // Leaders come last, so that each changes once.
+        // The numbers of leaders come last, so that each changes once.
         if (!plan_.moves.empty() || !metadata::running_moves(image_).empty()) return;
         placement_->level_leaders(movable_);
         for (const size_t partition : movable_) {
@@ -418,7 +504,9 @@ private:
     std::vector<Source> sources_;
     /// Fully in sync, not excluded and not being reassigned.
     Placement::Partitions movable_;
+    Placement::Partitions moving_;
     Placement::Partitions incomplete_;
+    std::vector<Load> loads_;
     /// The bytes that reassignments will still bring to a broker, and the brokers that they take replicas from.
     std::map<BrokerId, int64_t> incoming_;
     std::set<BrokerId> giving_;

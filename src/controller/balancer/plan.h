@@ -15,9 +15,10 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
-#include "controller/balancer/usage.h"
+#include "controller/balancer/load_history.h"
 #include "ottla/settings.h"
 #include "protocol/list_partition_reassignments.h"
 
@@ -36,6 +37,8 @@ struct BalancerOptions {
     int64_t disk_max_percent = 100;
     std::vector<std::string> excluded_topics;
     std::set<BrokerId> decommission;
+    /// False only with a planted bug.
+    bool resists_swings = true;
 
     static BalancerOptions from(const Settings& settings, const metadata::MetadataImage& image);
     [[nodiscard]] bool enables(Goal goal) const {
@@ -58,6 +61,9 @@ struct Observations {
     std::map<BrokerId, Instant> last_removal;
     std::shared_ptr<const OfflineReplicas> offline = std::make_shared<OfflineReplicas>();
     Usage usage;
+    std::shared_ptr<const LoadHistory> loads = std::make_shared<LoadHistory>();
+    /// When a replica (true) or a leadership left a broker for its load. It does not return there for evenness.
+    std::map<std::tuple<PartitionId, BrokerId, bool>, Instant> departures{};
 
     /// Of a broker that is not active.
     [[nodiscard]] Instant down_at(BrokerId broker) const;
@@ -78,6 +84,7 @@ struct PlannedMove {
     /// The move is void unless the partition has these replicas.
     std::vector<int32_t> before;
     int64_t bytes = 0;
+    bool is_for_load = false;
 };
 
 struct Plan {
@@ -90,6 +97,10 @@ struct Plan {
     /// The replicas of each decommissioned broker.
     std::map<BrokerId, int64_t> leaving;
     std::shared_ptr<OfflineReplicas> offline = std::make_shared<OfflineReplicas>();
+    std::shared_ptr<const LoadHistory> loads;
+    std::vector<protocol::ListPartitionReassignmentsResponse::OttlaBrokerLoad> broker_loads;
+    /// What is left when no move helps.
+    std::string uneven;
     Instant valid_until;
 
     GoalStatus& of(Goal goal) { return goals[std::to_underlying(goal)]; }

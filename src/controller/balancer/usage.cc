@@ -21,10 +21,16 @@ PartitionId id_of(const protocol::BrokerHeartbeatRequest::OttlaReplicaSize& repl
 }  // namespace
 
 void Usage::set(BrokerId broker, UsageReport report) {
-    if (std::max(report.replicas.size(), report.disks.size()) > kMaxReportEntries) return;
+    if (std::max({report.replicas.size(), report.disks.size(), report.traffic.size()}) >
+        kMaxReportEntries)
+        return;
     report.average_bytes = std::clamp<int64_t>(report.average_bytes, 0, kMaxAverageBytes);
     for (auto& replica : report.replicas)
         replica.bytes = std::clamp<int64_t>(replica.bytes, 0, kMaxReplicaBytes);
+    for (auto& traffic : report.traffic) {
+        traffic.produced = std::clamp<int64_t>(traffic.produced, 0, kMaxAverageBytes);
+        traffic.consumed = std::clamp<int64_t>(traffic.consumed, 0, kMaxAverageBytes);
+    }
     std::erase_if(report.disks, [](const auto& disk) {
         return disk.total_bytes <= 0 || disk.total_bytes > kMaxDiskBytes;
     });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What brokers have reported about their disks and the sizes of their replicas.
+// What brokers have reported about their disks, the sizes of their replicas and their traffic.
 // pure
 #pragma once
 
@@ -19,7 +19,7 @@ using PartitionId = std::pair<Uuid, PartitionIndex>;
 /// Cheap to copy, for a worker.
 class Usage {
 public:
-    /// A report has so many of the largest replicas, and those that are moving.
+    /// A report has so many of the largest replicas, those that are moving, and so many of the busiest partitions.
     static constexpr size_t kLargestReplicas = 1000;
 
     void set(BrokerId broker, UsageReport report);

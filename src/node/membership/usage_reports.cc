@@ -13,6 +13,7 @@
 #include "base/settings/balancer.h"
 #include "config/node_facts.h"
 #include "controller/balancer/usage.h"
+#include "node/membership/traffic_meter.h"
 #include "ottla/workers.h"
 
 namespace ottla::node {
@@ -80,10 +81,14 @@ Task<balancer::UsageReport> measure_usage(broker::Shard& control) {
 
 }  // namespace
 
-Task<> report_usage(Lifecycle& lifecycle, broker::Shard& control, Membership& membership) {
+Task<> report_usage(Lifecycle& lifecycle,
+                    broker::Shard& control,
+                    server::Frontend& frontend,
+                    Membership& membership) {
     const Gate::Pass inside = lifecycle.background().enter();
     const broker::MetadataView& view = control.services().metadata;
     std::optional<Instant> last_report;
+    TrafficMeter traffic(frontend);
     bool was_busy = false;
     while (inside && !lifecycle.is_stopping()) {
         const Duration interval =
@@ -95,7 +100,11 @@ Task<> report_usage(Lifecycle& lifecycle, broker::Shard& control, Membership& me
                             now >= *last_report + interval;
         if (is_due && view.image().brokers.size() > 1) {
             last_report = now;
-            membership.report_usage(co_await measure_usage(control));
+            TrafficMeter::Rates rates = co_await traffic.measure(interval);
+            balancer::UsageReport report = co_await measure_usage(control);
+            report.has_traffic = true;
+            report.traffic = std::move(rates);
+            membership.report_usage(std::move(report));
             membership.beat_now();
         }
         if (!lifecycle.is_stopping())

@@ -210,6 +210,127 @@ TEST_F(BalancerTest, NewBrokersAreFilledWithFewMovesAndThenNothingMoves) {
     EXPECT_EQ(end, before);
 }
 
+TEST_F(BalancerTest, AnUnreplicatedPartitionOnADeadBrokerHoldsUpNoOtherGoal) {
+    start("----");
+    create(assigned("lost", {{0, {4}}}));
+    create(assigned("t", {{0, {1}}, {1, {1}}, {2, {1}}}));
+    fence(4);
+    EXPECT_EQ(pass(301).size(), 2U);
+    settle();
+    EXPECT_THAT(blocked(Goal::repair), HasSubstr("lost-0 has no leader"));
+}
+
+class LoadTest : public BalancerTest {
+protected:
+    static constexpr int64_t kMb = 1'000'000;
+
+    /// Topics of one partition. Returns how often the replicas or the leader of a loaded one have changed.
+    size_t run(int intervals) {
+        size_t changes = 0;
+        for (int i = 0; i < intervals; ++i) {
+            std::map<std::string, std::vector<BrokerId>> before;
+            for (const auto& [name, load] : loads) before[name] = partition(name, 0).replicas;
+            for (const auto& [broker, epoch] : epochs)
+                balancer->report(BrokerId{broker}, report_of(BrokerId{broker}));
+            for (auto moves = pass(30); !moves.empty(); moves = pass(0)) {
+                for (const BalancerMove& move : moves) join_isr(move, move.to);
+                copies += moves.size();
+            }
+            for (const auto& [name, replicas] : before)
+                changes += partition(name, 0).replicas != replicas ? 1U : 0U;
+        }
+        return changes;
+    }
+    UsageReport report_of(BrokerId broker) {
+        UsageReport usage{.has_traffic = true};
+        for (const auto& [name, load] : loads) {
+            const Uuid id = controller.image().topic(name)->id;
+            const int64_t percent = between(95, 105);
+            if (partition(name, 0).has_replica(broker))
+                usage.replicas.push_back({id, 0, load[kStored]});
+            if (partition(name, 0).leader == broker)
+                usage.traffic.push_back({id, 0, load[kWritten] * percent / 100,
+                                         (load[kServed] - load[kWritten]) * percent / 100});
+        }
+        return usage;
+    }
+    void expect_even(size_t resource) {
+        std::map<int32_t, int64_t> totals;
+        int64_t total = 0;
+        for (const auto& [name, load] : loads) {
+            for (const BrokerId broker : partition(name, 0).replicas) {
+                const int64_t amount =
+                    resource != kServed || partition(name, 0).leader == broker ? load[resource] : 0;
+                totals[broker.value()] += amount;
+                total += amount;
+            }
+        }
+        for (const auto& [broker, epoch] : epochs)
+            EXPECT_LE(std::abs((totals[broker] * std::ssize(epochs)) - total) * 100 / total, 15)
+                << "broker " << broker << ", resource " << resource;
+    }
+    int64_t between(int64_t low, int64_t high) {
+        seed = (seed * 48271) % 2147483647;  // Park and Miller's generator.
+        return low + (seed % (high - low + 1));
+    }
+
+    std::map<std::string, Load> loads;
+    size_t copies = 0;
+    int64_t seed = 1;
+};
+
+TEST_F(LoadTest, TrafficIsEvenedOutByLeadersAloneOnceItHasLasted) {
+    start("---");
+    for (int32_t i = 0; i < 18; ++i) {
+        const std::string name = "t" + std::to_string(i);
+        create(assigned(name, {{0, {1 + (i % 3), 1 + ((i + 1) % 3), 1 + ((i + 2) % 3)}}}));
+        if (i % 3 == 0) loads[name] = {};
+    }
+    EXPECT_EQ(run(12), 0U);
+    for (auto& [name, load] : loads) load = {0, kMb, 2 * kMb};
+    EXPECT_EQ(run(6), 0U);
+    EXPECT_EQ(run(10), 4U);
+    EXPECT_EQ(copies, 0U);
+    expect_even(kServed);
+}
+
+TEST_F(LoadTest, APartitionThatIsTooLargeForAnyBrokerStaysAndIsExplained) {
+    start("---");
+    create(topic("t", 1, 2));
+    loads["t"] = {900 * kMb, kMb, kMb};
+    EXPECT_EQ(run(50), 0U);
+    EXPECT_THAT(balancer->status().uneven, HasSubstr("above the mean in client traffic"));
+}
+
+class RandomLoadTest : public LoadTest, public testing::WithParamInterface<uint32_t> {};
+
+TEST_P(RandomLoadTest, NewBrokersGetTheirPartAndSwingsThenMoveNothing) {
+    seed += GetParam();
+    const char* const racks = GetParam() % 3 == 2 ? "abc" : "---";
+    start(racks);
+    for (int32_t i = 0; i < 90; ++i) {
+        const std::string name = "t" + std::to_string(100 + i);
+        create(topic(name, 1, static_cast<int16_t>(1 + (GetParam() % 3))));
+        const int64_t rate = between(kMb, 3 * kMb);
+        if (i >= 54) loads[name] = {between(100, 900) * kMb, rate, rate * between(1, 3)};
+    }
+    start(racks);
+    run(20);
+    for (const size_t resource : {kStored, kWritten, kServed}) expect_even(resource);
+    const auto steady = loads;
+    auto surge = loads;
+    for (auto& [name, load] : surge) {
+        for (int64_t& part : load) part *= partition(name, 0).leader == BrokerId{1} ? 2 : 1;
+    }
+    const auto half_period = static_cast<int>(between(10, 60));
+    for (int half = 0; half < 8; ++half) {
+        loads = half % 2 == 0 ? surge : steady;
+        const size_t changes = run(half_period);
+        EXPECT_TRUE(half < 4 || changes == 0) << changes << " in half-period " << half;
+    }
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, RandomLoadTest, testing::Range(1U, 13U));
+
 TEST(BalancerPlans, CopyAtMostAFifthMoreThanNewBrokersNeed) {
     for (const int32_t partitions : {1, 3, 10, 50, 3000}) {
         for (const auto& [before, after] : {std::pair(3, 4), {3, 6}, {5, 12}, {18, 20}}) {
