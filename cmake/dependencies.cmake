@@ -30,6 +30,8 @@ find_library(UNISTRING_LIBRARY unistring REQUIRED)
 # Only its headers: src/io/curl_handle.cc loads the library at its first use.
 pkg_check_modules(curl REQUIRED libcurl>=7.87)
 find_file(PROTOZERO_HEADER protozero/pbf_reader.hpp REQUIRED)
+# The console embeds it. It is the same file for every architecture.
+find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_CMAKE_FIND_ROOT_PATH REQUIRED)
 find_package(Snappy REQUIRED)
 if(OTTLA_TESTS)
     find_package(GTest REQUIRED)

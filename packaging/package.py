@@ -24,6 +24,7 @@ BASE_LIBRARIES = re.compile(r"(ld-linux.*|lib(c|m|resolv|gcc_s|stdc\+\+))\.so")
 UNSTABLE_LIBRARIES = re.compile(r"lib(fmt|spdlog|yaml-cpp|re2|protobuf|unistring|boost_\w+)\.so")
 # A file of each library that is compiled into the program, to find its licence.
 COMPILED_IN = [
+    "/usr/share/javascript/chart.js/chart.min.js",
     "boost/version.hpp",
     "fmt/core.h",
     "liburing.h",

@@ -142,7 +142,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: OttlaGroupFallsBehind
-        expr: ottla_group_lag_seconds > 600 and deriv(ottla_group_lag_seconds[10m]) > 0
+        expr: ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"} > 600 and deriv(ottla_group_lag_seconds[10m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "app/cli/cli.h"
+#include "app/cli/client_command.h"
 #include "app/cli/completion.h"
 #include "app/cli/help.h"
 #include "app/cli/usage.h"
@@ -64,6 +65,7 @@ constexpr std::array kVerbs = {
          "[KIND] FILE|FOLDER...: dump and verify the files of a log directory", kInspectUsage},
     Verb{"audit", audit_command, "verify [FILE]: verify the hash chain of an audit log",
          kAuditUsage},
+    Verb{"client", client_command, "list: who loads the cluster, busiest first", kClientUsage},
     Verb{"quota", quota_command, "list|set|remove: quotas of users, client ids and IP addresses",
          kQuotaUsage},
     Verb{"acl", acl_command, "list|allow|deny|remove|check: ACLs", kAclUsage},

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "ottla/workers.h"
 #include "protocol/alter_user_scram_credentials.h"
 #include "protocol/create_acls.h"
 #include "protocol/delete_acls.h"
@@ -115,7 +116,6 @@ Task<Result<std::vector<UserCredential>>> Users::list(std::vector<std::string> n
 }
 
 Task<Status> Users::set(UserCredential what, std::string password, Instant deadline) {
-    CO_TRY(Connection * connection, co_await client_.any(deadline));
     const uint64_t high = client_.runtime().random();
     const uint64_t low = client_.runtime().random();
     const std::string bytes = security::make_salt(fmt::format("{} {}", high, low));
@@ -125,8 +125,13 @@ Task<Status> Users::set(UserCredential what, std::string password, Instant deadl
     one.mechanism = static_cast<int8_t>(what.mechanism);
     one.iterations = what.iterations;
     one.salt = Buffer::copy_of(bytes);
-    one.salted_password = Buffer::copy_of(std::string_view(
-        security::stretch(security::hash_of(what.mechanism), password, bytes, what.iterations)));
+    auto stretch = [&] {
+        return security::stretch(security::hash_of(what.mechanism), password, bytes,
+                                 what.iterations);
+    };
+    const std::string stretched = co_await run_on_worker(client_.runtime(), stretch);
+    one.salted_password = Buffer::copy_of(stretched);
+    CO_TRY(Connection * connection, co_await client_.any(deadline));
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (const auto& result : answer.results) {
         CO_TRY_STATUS(check_access(result.user, result.error_code, result.error_message));

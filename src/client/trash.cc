@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "client/transactions.h"
 #include "ottla/sync.h"
 #include "protocol/delete_topics.h"
 #include "protocol/describe_cluster.h"
@@ -168,6 +169,23 @@ Task<Result<UndeleteResult>> undelete_topic(Client& client,
     CO_TRY_STATUS(status_of(response.topics[0].error_code, response.topics[0].error_message));
     client.forget(options.name);
     co_return std::move(response.topics[0]);
+}
+
+Task<Result<std::vector<std::string>>> abort_transactions_in(Client& client,
+                                                             std::string topic,
+                                                             Instant deadline) {
+    Transactions transactions(client);
+    CO_TRY(const auto listed, co_await transactions.list({}, deadline));
+    std::vector<std::string> ids;
+    for (const ListedTransaction& one : listed) {
+        if (one.state != "Ongoing") continue;
+        CO_TRY(const auto described, co_await transactions.describe(one.id, deadline));
+        const auto is_own = [&topic](const auto& written) { return written.topic == topic; };
+        if (std::ranges::none_of(described.topics, is_own)) continue;
+        CO_TRY_STATUS(co_await transactions.fence(described, deadline));
+        ids.push_back(one.id);
+    }
+    co_return ids;
 }
 
 Task<Status> purge_topic(Client& client, Uuid id, Instant deadline) {

@@ -56,6 +56,11 @@ Task<Result<UndeleteResult>> undelete_topic(Client& client,
                                             TrashedTopic topic,
                                             UndeleteOptions options,
                                             Instant deadline);
+/// Before an undelete under the old name, which no topic has then. The brokers abort these transactions' part in the
+/// topic, so their other parts must not commit. Returns the transactional ids.
+Task<Result<std::vector<std::string>>> abort_transactions_in(Client& client,
+                                                             std::string topic,
+                                                             Instant deadline);
 /// Returns when the metadata has recorded it.
 Task<Status> purge_topic(Client& client, Uuid id, Instant deadline);
 

@@ -75,6 +75,9 @@ struct ShareDelivery {
     int64_t waiting_key = -1;
     /// For how long a record has been due that the queue has no capacity to read. -1 unless a queue is loaded.
     int64_t late_seconds = -1;
+    /// How far a loaded queue has read the log, and how many of those records a consumer could get now.
+    Offset read_end = kNoOffset;
+    int64_t ready = 0;
 };
 
 /// A queue that is so late is logged, and shown by health.

@@ -60,8 +60,10 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
-    auto& health = shard.add<admin::Admin>(monitor, node);
-    auto& calls = shard.add<console::Calls>(frontend, health, node, registry.schemas);
+    auto& queues = shard.add<admin::QueueMonitor>(share.reporter);
+    forwarded.add(admin::QueueMonitor::kCall, queues);
+    auto& health = shard.add<admin::Admin>(monitor, queues, node);
+    auto& calls = shard.add<console::Calls>(frontend, health, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
     shard.add<broker::Administration>(frontend, replicas, forwarded, health, node)

@@ -58,6 +58,9 @@ bool set_field(const Json& value, const FieldLayout& field, void* at) {
         case Kind::int16: return set_value(value, member<int16_t>(at));
         case Kind::int32: return set_value(value, member<int32_t>(at));
         case Kind::int64: return set_value(value, member<int64_t>(at));
+        case Kind::float64:
+            member<double>(at) = value.as_double();
+            return value.kind() == Json::Kind::number;
         case Kind::string: return set_value(value, member<std::string>(at));
         default: return false;
     }

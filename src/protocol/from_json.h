@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request from JSON, with the field names that `to_json` prints. It reads booleans, integers, strings, and arrays of
+// A request from JSON, with the field names that `to_json` prints. It reads booleans, numbers, strings, and arrays of
 // those and of structures, which is all that administrative requests have. pure
 #pragma once
 

@@ -108,7 +108,7 @@ Task<Answer> serve_api_versions(Context context, Buffer body) {
     response.error_code = to_wire(ErrorCode::unsupported_version);
     response.api_keys.push_back(
         {static_cast<int16_t>(protocol::ApiKey::api_versions), 0, kNewestVersion});
-    context.frontend().counters().count_error(context.api.key, response.error_code);
+    context.count_error(response.error_code);
     co_return Answer{.frame = protocol::response_frame(context.header.correlation_id, 0, response)};
 }
 

@@ -5,12 +5,61 @@
 
 #include "audit/queue.h"
 #include "base/printable.h"
+#include "server/client_activity.h"
 #include "server/request_counters.h"
 
 namespace ottla::server {
 
 void Context::count_errors(const protocol::Layout& layout, const void* response) const {
     frontend_->counters().count_errors(api.key, version(), layout, response);
+    charge_errors();
+}
+
+void Context::count_failure(int16_t code) const {
+    frontend_->counters().count_error(api.key, code);
+    charge_errors();
+}
+
+void Context::charge_errors() const {
+    const auto [count, last] = frontend_->counters().take_errors();
+    if (count > 0) frontend_->clients().count_errors(client_key_, count, last, runtime().now());
+}
+
+void Context::count_request() {
+    if (!frontend_->lists_clients()) return;
+    // Until then it is not known who the client is.
+    if (session.is_stranger() || api.key == protocol::ApiKey::api_versions) return;
+    const ClientName name{session.identity, client_id(), session.peer.host, session.software_name,
+                          session.software_version};
+    if (session.activity_hash == 0) session.activity_hash = ClientActivity::hash_connection(name);
+    client_key_ = frontend_->clients().count_request(session.activity_hash, name, runtime().now());
+}
+
+void Context::count_produced(const broker::PartitionKey& key,
+                             uint64_t bytes,
+                             uint64_t records) const {
+    TrafficCounts& counts = frontend_->counters().traffic(key);
+    counts.bytes_in += bytes;
+    counts.records_in += records;
+    if (client_key_ != 0)
+        frontend_->clients().count_bytes(client_key_, ClientActivity::kProduced, key.topic_id,
+                                         bytes, runtime().now());
+}
+
+void Context::count_consumed(const broker::PartitionKey& key,
+                             uint64_t bytes,
+                             uint64_t records) const {
+    TrafficCounts& counts = frontend_->counters().traffic(key);
+    counts.bytes_out += bytes;
+    counts.records_out += records;
+    if (client_key_ != 0)
+        frontend_->clients().count_bytes(client_key_, ClientActivity::kConsumed, key.topic_id,
+                                         bytes, runtime().now());
+}
+
+void Context::count_throttling(Duration time) const {
+    frontend_->counters().count_throttling(api.key, time);
+    frontend_->clients().count_throttling(client_key_, time, runtime().now());
 }
 
 bool Context::may(security::Operation operation,

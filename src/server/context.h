@@ -85,7 +85,15 @@ public:
     [[nodiscard]] broker::ShardRouter& router() const { return services().router; }
     void log(LogLevel level, const std::string& line) const { services().log.write(level, line); }
 
-    /// For ottla_request_errors_total.
+    // For the metrics, and after `count_request` also for the list of clients.
+    void count_request();
+    /// The partition exists.
+    void count_produced(const broker::PartitionKey& key, uint64_t bytes, uint64_t records) const;
+    void count_consumed(const broker::PartitionKey& key, uint64_t bytes, uint64_t records) const;
+    void count_throttling(Duration time) const;
+    void count_error(int16_t code) const {
+        if (code != 0) count_failure(code);
+    }
     template <class Response>
     void count_errors(const Response& response) const {
         count_errors(Response::layout(), &response);
@@ -116,7 +124,11 @@ public:
     }
 
 private:
+    void count_failure(int16_t code) const;
+    void charge_errors() const;
+
     Frontend* frontend_;
+    uint64_t client_key_ = 0;
     RequestTimer* timer_ = nullptr;
 };
 

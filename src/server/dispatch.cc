@@ -90,6 +90,7 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     name_activity(request.api->name);
     Context context(frontend_, session, request.header, *request.api, office_);
     context.runs_alone = request.flow == Flow::alone;
+    if (office_ == nullptr && !is_between_nodes(request.request_class)) context.count_request();
     const Instant began = frontend_.runtime().now();
     const size_t asked = request.body.size();
     auto quota = is_between_nodes(request.request_class) ? std::nullopt : request_quota_of(context);
@@ -99,8 +100,7 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     Answer answer = co_await std::move(answering);
     throttle(answer, request.api->key, context.version(), request.throttle);
     traffic_.answered(*request.api, frontend_.runtime().now() - began, asked, answer.frame.size());
-    if (answer.pause > Duration())
-        frontend_.counters().count_throttling(request.api->key, answer.pause);
+    if (answer.pause > Duration()) context.count_throttling(answer.pause);
     co_return answer;
 }
 

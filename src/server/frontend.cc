@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/frontend.h"
 
+#include "base/settings/admin.h"
 #include "base/settings/quotas.h"
 #include "config/node_facts.h"
 #include "protocol/api_table.h"
+#include "server/client_activity.h"
 #include "server/client_quotas.h"
 #include "server/connection_apis.h"
 #include "server/connection_memory.h"
@@ -28,6 +30,8 @@ Frontend::Frontend(const broker::Services& services)
       memory_(std::make_unique<broker::ConnectionMemory>(
           runtime(), broker::ConnectionMemory::sizes_of(services.node), services.limits)),
       counters_(std::make_unique<RequestCounters>()),
+      clients_(std::make_unique<ClientActivity>()),
+      lists_clients_(services.node.settings.flag(setting::kOttlaClientListEnable)),
       withdraws_(runtime()) {
     add_apis(*this, connection_apis());
 }

@@ -20,6 +20,7 @@ class ConnectionMemory;
 
 namespace ottla::server {
 
+class ClientActivity;
 class ConnectionQuota;
 class RequestCounters;
 
@@ -39,6 +40,8 @@ public:
     [[nodiscard]] broker::ClientQuotas& client_quotas() const { return *client_quotas_; }
     [[nodiscard]] broker::ConnectionMemory& memory() const { return *memory_; }
     [[nodiscard]] RequestCounters& counters() const { return *counters_; }
+    [[nodiscard]] bool lists_clients() const { return lists_clients_; }
+    [[nodiscard]] ClientActivity& clients() const { return *clients_; }
     /// Bounds the long responses that are being built at a time (long_list.h).
     [[nodiscard]] Budget& long_lists() { return long_lists_; }
     /// Null without an audit log.
@@ -62,6 +65,8 @@ private:
     std::unique_ptr<broker::ClientQuotas> client_quotas_;
     std::unique_ptr<broker::ConnectionMemory> memory_;
     std::unique_ptr<RequestCounters> counters_;
+    std::unique_ptr<ClientActivity> clients_;
+    const bool lists_clients_;
     audit::Queue* audit_ = nullptr;
     ConnectionQuota* connection_quota_ = nullptr;
     bool is_withdrawn_ = false;

@@ -107,6 +107,8 @@ struct Session {
     bool is_librdkafka = false;
     std::string software_name = "unknown";
     std::string software_version = "unknown";
+    /// ClientActivity::hash_connection; 0 before its first counted request.
+    uint64_t activity_hash = 0;
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
     /// A request has failed in a way that closes the connection, so no later one may take effect.

@@ -55,8 +55,11 @@ public:
     [[nodiscard]] Topics& topics() { return topics_; }
 
     void count_error(protocol::ApiKey api, int16_t code) {
-        if (code != 0) ++apis_.errors[{api, code}];
+        ++apis_.errors[{api, code}];
+        uncharged_ = {uncharged_.first + 1, code};
     }
+    /// The number of errors since the last call, and the last code.
+    std::pair<uint64_t, int16_t> take_errors() { return std::exchange(uncharged_, {}); }
     /// Counts every error code in a response of that version.
     void count_errors(protocol::ApiKey api,
                       int16_t version,
@@ -71,6 +74,7 @@ public:
 private:
     Topics topics_;
     ApiCounts apis_;
+    std::pair<uint64_t, int16_t> uncharged_;
 };
 
 }  // namespace ottla::server

@@ -32,7 +32,8 @@ Task<Result<Buffer>> LocalClient::send(protocol::ApiKey key, int16_t version, Bu
     header.request_api_key = static_cast<int16_t>(key);
     header.request_api_version = version;
     header.client_id = client_id_;
-    const server::Context context(frontend_, session_, header, *api);
+    server::Context context(frontend_, session_, header, *api);
+    context.count_request();
     Duration pause{};
     constexpr auto kProduced = metadata::QuotaType::produced_bytes;
     if (auto share = server::quota_of(context, kProduced);
@@ -45,6 +46,7 @@ Task<Result<Buffer>> LocalClient::send(protocol::ApiKey key, int16_t version, Bu
               : api->serve(context, std::move(body));
     auto response = co_await std::move(serving);
     server::throttle(response, key, version, pause);
+    if (response.pause > Duration()) context.count_throttling(response.pause);
     if (session_.idle_fetch) co_await session_.idle_fetch->end();
     session_.idle_fetch.reset();
     if (response.frame.empty()) co_return fail(ErrorCode::invalid_request, response.close_reason);

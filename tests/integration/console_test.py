@@ -65,7 +65,9 @@ class WithoutAuthentication(unittest.TestCase):
     def test_nothing_can_be_changed(self):
         self.assertEqual(self.local.call("CreateTopics", NEW_TOPIC), 403)
         self.assertEqual(self.local.call("DeleteTopics", {"topicNames": ["t"]}), 403)
-        for name in ("Produce", "CreateAcls", "DeleteAcls", "DeleteRecords", "OffsetCommit", "AlterShareGroupOffsets"):
+        for name in ("Produce", "CreateAcls", "DeleteAcls", "DeleteRecords", "OffsetCommit", "AlterShareGroupOffsets",
+                     "Redrive", "Undelete", "SetUser", "DeleteUser", "RegisterSchema", "AlterClientQuotas",
+                     "CreatePartitions"):
             self.assertEqual(self.local.call(name), 403, name)
         self.assertEqual(self.local.call("FindCoordinator"), 404)
         self.local.call("Metadata", {"topics": [{"name": "new"}], "allowAutoTopicCreation": True})

@@ -43,6 +43,7 @@ Examples:
   redrive         counts the new dead letters of a share group; --execute appends them to their
                   partitions again, where every group reads them
   --from TOPIC    default: the group's dead-letter topic
+  --cause CAUSE   rejected, delivery-limit, expired or other; default: all
   reset-offsets   prints the new offsets; --execute sets them, while the group has no members
 
 Examples:
@@ -133,7 +134,8 @@ Examples:
 )"},
     {"cluster", R"(
   health exits with 1 if it finds a problem.
-  balancer shows each goal, its progress and why it waits or is blocked; --moves lists the plan.
+  balancer shows each goal, its progress and why it waits or is blocked; --moves lists the plan,
+  and --load the bytes and the sustained traffic of each broker.
 
 Examples:
   $ ottla cluster health --bootstrap-server node1:9092
@@ -268,6 +270,15 @@ Examples:
 
 Examples:
   $ ottla audit verify audit.log
+)"},
+    {"client", R"(
+  Lists the clients of the last 15 minutes, busiest first, with their rates over the last 10 to 20 s.
+  --topic TOPIC   only those that write or read it, with their bytes in it; default: all
+  --limit N       default: 100
+
+Examples:
+  $ ottla client list --limit 10
+  $ ottla client list --topic orders
 )"},
     {"quota", R"(
   Rates are per second, and apply on each broker separately. By default there is no quota.

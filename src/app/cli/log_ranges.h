@@ -4,20 +4,15 @@
 #pragma once
 
 #include <map>
-#include <optional>
-#include <set>
 
 #include "app/cli/cli.h"
-#include "base/log_range.h"
+#include "client/log_ranges.h"
 
 namespace ottla::app {
 
-/// Nothing for a partition that is offline. One that does not exist has no entry.
-using LogRanges = std::map<TopicPartition, std::optional<LogRange>>;
+using client::LogRanges;
+using client::request_log_ranges;
 
-Task<Result<LogRanges>> request_log_ranges(client::Client& client,
-                                           std::set<TopicPartition> partitions,
-                                           Instant deadline);
 /// Says on standard error which partitions are offline, and that `what` is unknown there.
 void warn_of_offline(const LogRanges& ranges, std::string_view what);
 

@@ -16,7 +16,6 @@
 #include "base/coordinator_topics.h"
 #include "base/uuid.h"
 #include "client/offsets.h"
-#include "client/transactions.h"
 #include "client/trash.h"
 
 namespace ottla::app {
@@ -155,20 +154,12 @@ private:
         co_return std::unexpected(std::move(error));
     }
 
-    /// The brokers abort their part in this topic, so the other parts must not commit. No topic has the name now.
     [[nodiscard]] Task<Status> abort_transactions(Session session) const {
         if (options.name != selection.name) co_return Status();
-        client::Transactions transactions(session.client);
         const Instant deadline = session.client.runtime().now() + std::chrono::seconds(10);
-        CO_TRY(const auto listed, co_await transactions.list({}, deadline));
-        for (const client::ListedTransaction& one : listed) {
-            if (one.state != "Ongoing") continue;
-            CO_TRY(const auto described, co_await transactions.describe(one.id, deadline));
-            const auto is_own = [this](const auto& topic) { return topic.topic == options.name; };
-            if (std::ranges::none_of(described.topics, is_own)) continue;
-            CO_TRY_STATUS(co_await transactions.fence(described, deadline));
-            notice("aborted the open transaction of " + one.id);
-        }
+        CO_TRY(const auto ids,
+               co_await client::abort_transactions_in(session.client, options.name, deadline));
+        for (const std::string& id : ids) notice("aborted the open transaction of " + id);
         co_return Status();
     }
 

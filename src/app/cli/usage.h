@@ -37,7 +37,7 @@ inline constexpr std::string_view kTopicUsage =
     "       --unclean: also elect a replica outside the ISR, which can lose acknowledged records";
 inline constexpr std::string_view kClusterUsage =
     "usage: ottla cluster health | new-id\n"
-    "       ottla cluster balancer [--moves]\n"
+    "       ottla cluster balancer [--moves | --load]\n"
     "       health: check the quorum, brokers, leaders and replicas\n"
     "       new-id: print a random cluster.id for a new cluster; it needs no broker";
 inline constexpr std::string_view kQuorumUsage =
@@ -62,7 +62,7 @@ inline constexpr std::string_view kBrokerUsage =
 inline constexpr std::string_view kGroupUsage =
     "usage: ottla group list | describe GROUP... | rebalances GROUP... | delete GROUP...\n"
     "       ottla group members GROUP...\n"
-    "       ottla group redrive GROUP [--from TOPIC] [--execute]\n"
+    "       ottla group redrive GROUP [--from TOPIC] [--cause CAUSE] [--execute]\n"
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
     "             --to-datetime TIME | --by-duration SPAN  [--execute]\n"
@@ -103,6 +103,8 @@ inline constexpr std::string_view kSchemaUsage =
     "       ottla schema delete SUBJECT VERSION | --all-versions  [--permanent]";
 inline constexpr std::string_view kApplyUsage =
     "usage: ottla apply FILE [--dry-run] [--prune] [--schema-registry URL]";
+inline constexpr std::string_view kClientUsage =
+    "usage: ottla client list [--topic TOPIC] [--limit N]";
 inline constexpr std::string_view kQuotaUsage =
     "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"
     "       ENTITY: --user U | --default-user, --client-id C | --default-client-id,\n"

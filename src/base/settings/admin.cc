@@ -12,6 +12,9 @@ constexpr Setting kAdminRows[] = {
     {kOttlaClientMetricsMaxBytes, int64, "16777216", "0..", kStatic,
      "The maximum memory for the metrics that clients push (KIP-714), of which one client may "
      "use half; 0 turns client telemetry off."},
+    {kOttlaClientListEnable, boolean, "true", "", kStatic,
+     "Whether the broker counts the traffic of each client, for `ottla client list` and the "
+     "console."},
     {kOttlaConsoleAllowRemote, boolean, "false", "", kStatic,
      "Whether a console without a login shows records, settings and ACLs to other machines than "
      "the node's own. It has no effect when a listener has authentication."},
@@ -24,8 +27,8 @@ constexpr Setting kAdminRows[] = {
     {kOttlaConsoleLoginListeners, list, "", "", kStatic,
      "The listeners whose SASL users may log in to the console; empty means all."},
     {kOttlaConsoleWritable, boolean, "false", "", kStatic,
-     "Whether the console may change topics, records, groups, offsets, settings and ACLs, as far "
-     "as the user's ACLs allow."},
+     "Whether the console may change topics, records, groups, offsets, settings, quotas, schemas, "
+     "users and ACLs, as far as the user's ACLs allow."},
     {kOttlaHttpsListener, string, "", "", kStatic,
      "The host:port on which this node serves the routes of admin.listener over TLS, with the keys "
      "of listener.name.https.ssl.* or else ssl.*; empty disables it."},

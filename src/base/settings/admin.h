@@ -8,6 +8,7 @@
 namespace ottla::setting {
 
 inline constexpr NumberKey kOttlaClientMetricsMaxBytes{"ottla.client.metrics.max.bytes"};
+inline constexpr FlagKey kOttlaClientListEnable{"ottla.client.list.enable"};
 inline constexpr FlagKey kOttlaConsoleAllowRemote{"ottla.console.allow.remote"};
 inline constexpr FlagKey kOttlaConsoleEnable{"ottla.console.enable"};
 inline constexpr ListKey kOttlaConsoleHosts{"ottla.console.hosts"};

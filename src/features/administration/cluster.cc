@@ -9,6 +9,7 @@
 #include "contracts/health_report.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "features/administration/clients.h"
 #include "server/common.h"
 #include "shard/controller_client.h"
 #include "web/forwarded_calls.h"
@@ -150,6 +151,9 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
                         request.endpoint_type);
         co_return response;
     }
+    if (request.ottla_max_clients > 0 && context.office == nullptr)
+        response = or_refusal(co_await describe_clients(context, request.ottla_clients_of,
+                                                        request.ottla_max_clients));
     response.endpoint_type = described;
     response.cluster_id = context.node().cluster_id;
     if (context.office != nullptr) {

@@ -1,9 +1,12 @@
 ottla_module(console PROTOCOL COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc logins.cc record_calls.cc
         change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
-        schema_calls.cc traffic_history.cc)
+        schema_calls.cc traffic_history.cc
+    UNIT command_calls.cc history_calls.cc queue_calls.cc user_client.cc
+        history/cluster_events.cc history/node_sampler.cc history/recorder.cc history/time_series.cc)
 
 file(GLOB assets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/assets/*)
+list(APPEND assets ${CHART_JS})
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_assets.cc)
 add_custom_command(
     OUTPUT ${embedded}
@@ -12,3 +15,5 @@ add_custom_command(
     COMMENT "Embedding the console's files"
     VERBATIM)
 target_sources(ottla_console PRIVATE ${embedded})
+# Chart.js is longer than the literals that the standard guarantees.
+set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)

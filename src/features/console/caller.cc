@@ -10,7 +10,7 @@ namespace ottla::console {
 constexpr std::string_view kClientId = "ottla-console";
 
 Caller::Caller(server::Frontend& frontend, const broker::ConsoleCall& call)
-    : frontend_(frontend), client_(frontend, call, kClientId) {}
+    : frontend_(frontend), call_(call), client_(frontend, call, kClientId) {}
 
 controller::Asker Caller::identity() const {
     return {.principal = client_.session().principal,

@@ -16,11 +16,13 @@ namespace ottla::console {
 
 class Caller {
 public:
+    /// `call` outlives it.
     Caller(server::Frontend& frontend, const broker::ConsoleCall& call);
 
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::Services& services() const { return frontend_.services(); }
     [[nodiscard]] Runtime& runtime() const { return frontend_.runtime(); }
+    [[nodiscard]] const broker::ConsoleCall& call() const { return call_; }
     [[nodiscard]] security::Actor actor() const { return client_.session().actor(); }
     /// The user, for requests to the active controller.
     [[nodiscard]] controller::Asker identity() const;
@@ -38,6 +40,7 @@ public:
 
 private:
     server::Frontend& frontend_;
+    const broker::ConsoleCall& call_;
     web::LocalClient client_;
 };
 

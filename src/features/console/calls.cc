@@ -3,6 +3,8 @@
 
 #include "features/console/change_log.h"
 #include "features/console/mirror_calls.h"
+#include "features/console/user_client.h"
+#include "web/forwarded_calls.h"
 
 namespace ottla::console {
 
@@ -63,6 +65,21 @@ constexpr CallRow kCalls[] = {
     {"AlterShareGroupOffsets", Reach::write, nullptr, ApiKey::alter_share_group_offsets, 0},
     {"CreateAcls", Reach::write, nullptr, ApiKey::create_acls, 3},
     {"DeleteAcls", Reach::write, nullptr, ApiKey::delete_acls, 3},
+    {"History", Reach::describe, call_history},
+    {"Clients", Reach::describe, call_clients},
+    {"Trash", Reach::describe, call_trash},
+    {"QueueBacklogs", Reach::describe, call_queue_backlogs},
+    {"DeadLetters", Reach::read, call_dead_letters},
+    {"DescribeClientQuotas", Reach::read, nullptr, ApiKey::describe_client_quotas, 1},
+    {"DescribeUserScramCredentials", Reach::read, nullptr, ApiKey::describe_user_scram_credentials,
+     0},
+    {"Redrive", Reach::write, call_redrive},
+    {"Undelete", Reach::write, call_undelete},
+    {"SetUser", Reach::write, call_set_user},
+    {"DeleteUser", Reach::write, call_delete_user},
+    {"RegisterSchema", Reach::write, call_register_schema},
+    {"AlterClientQuotas", Reach::write, nullptr, ApiKey::alter_client_quotas, 1},
+    {"CreatePartitions", Reach::write, nullptr, ApiKey::create_partitions, 3},
 };
 
 const CallRow* find_call(std::string_view name) {
@@ -81,7 +98,21 @@ std::optional<Reach> reach_of(std::string_view call) {
     return row == nullptr ? std::nullopt : std::optional(row->reach);
 }
 
+Result<std::string> name_in(const Json& params, std::string_view key) {
+    constexpr size_t kMaxNameBytes = 32'000;
+    std::string name = params.text(key).value_or("");
+    if (!name.empty() && name.size() <= kMaxNameBytes) return name;
+    return fail(ErrorCode::invalid_request, std::string(key) + " must have 1 to 32,000 bytes");
+}
+
 Task<broker::ConsoleResult> Calls::serve_forwarded(broker::ConsoleCall call) {
+    if (call.name == kUserRequestCall) {
+        auto serve = [&call](Calls& first) {
+            return serve_user_request(first.frontend_, first.node_view_, std::move(call));
+        };
+        const Result<Buffer> frame = co_await on(ShardIndex{0}, serve);
+        co_return web::forwarded_result(frame);
+    }
     auto work = [&call](Calls& first) { return first.run(std::move(call)); };
     const Result<std::string> result = co_await on(ShardIndex{0}, work);
     broker::ConsoleResult response;

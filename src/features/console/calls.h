@@ -13,7 +13,7 @@
 #include "contracts/schema_registry.h"
 #include "features/console/access.h"
 #include "features/console/caller.h"
-#include "features/console/traffic_history.h"
+#include "features/console/history/recorder.h"
 
 namespace ottla::console {
 
@@ -25,14 +25,19 @@ public:
     Calls(const broker::Services& services,
           server::Frontend& frontend,
           broker::HealthReporter& reporter,
+          broker::LagReporter& lags,
           const broker::NodeView& node_view,
           broker::SchemaRegistry& registry)
         : Feature(services),
           frontend_(frontend),
           reporter_(reporter),
+          lags_(lags),
           node_view_(node_view),
           registry_(registry),
-          history_(frontend) {}
+          history_(frontend),
+          recorder_(frontend, history_, lags) {}
+
+    void on_metadata(const metadata::MetadataImage& /*image*/) override { recorder_.on_metadata(); }
 
     Task<broker::ConsoleResult> serve_forwarded(broker::ConsoleCall call) override;
     Task<Result<std::string>> run(broker::ConsoleCall call);
@@ -41,17 +46,47 @@ public:
     [[nodiscard]] broker::HealthReporter& reporter() const { return reporter_; }
     [[nodiscard]] broker::SchemaRegistry& registry() const { return registry_; }
     [[nodiscard]] TrafficHistory& history() { return history_; }
+    [[nodiscard]] history::Recorder& recorder() { return recorder_; }
+    [[nodiscard]] broker::LagReporter& lags() const { return lags_; }
+    [[nodiscard]] const broker::NodeView& node_view() const { return node_view_; }
 
 private:
     server::Frontend& frontend_;
     broker::HealthReporter& reporter_;
+    broker::LagReporter& lags_;
     const broker::NodeView& node_view_;
     broker::SchemaRegistry& registry_;
     TrafficHistory history_;
+    history::Recorder recorder_;
 };
 
 /// The result of a call.
 using JsonTask = Task<Result<std::string>>;
+
+/// A parameter that is a text, is not empty, and fits into a Kafka request.
+Result<std::string> name_in(const Json& params, std::string_view key);
+
+// history_calls.cc
+/// The last `spanMs` of this broker, or of its part of `topic` or `group`, with the cluster's events.
+JsonTask call_history(Calls& calls, Caller& caller, const Json& params);
+
+// command_calls.cc; these speak for the whole cluster
+/// The busiest clients, or those of `topic`.
+JsonTask call_clients(Calls& calls, Caller& caller, const Json& params);
+JsonTask call_trash(Calls& calls, Caller& caller, const Json& params);
+/// Brings the topic `id` back as `name`, if that loses nothing.
+JsonTask call_undelete(Calls& calls, Caller& caller, const Json& params);
+/// Gives the SCRAM user `name` this `password`.
+JsonTask call_set_user(Calls& calls, Caller& caller, const Json& params);
+JsonTask call_delete_user(Calls& calls, Caller& caller, const Json& params);
+
+// queue_calls.cc
+/// What is due in the queues of the `groups` that this broker coordinates.
+JsonTask call_queue_backlogs(Calls& calls, Caller& caller, const Json& params);
+/// The preview of a redrive of `group`, optionally for one `cause`.
+JsonTask call_dead_letters(Calls& calls, Caller& caller, const Json& params);
+/// Carries it out, with the `topic` and the `ends` of the preview. It is repeated until it is complete.
+JsonTask call_redrive(Calls& calls, Caller& caller, const Json& params);
 
 // cluster_calls.cc
 /// This node's health, and the nodes that it knows.
@@ -84,6 +119,8 @@ JsonTask call_subjects(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_subject(Calls& calls, Caller& caller, const Json& params);
 /// Compares the version `old` of `subject` with the version `new`, or with the text `draft`.
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params);
+/// Registers `draft` with the type and the references of the version `old`.
+JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params);
 
 // produce_calls.cc; bytes are in base64
 /// The partition of `topic` that Java's producer chooses for `key`.

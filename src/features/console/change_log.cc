@@ -13,11 +13,19 @@ namespace {
 
 constexpr size_t kMaxLoggedRequestBytes = 500;
 
+bool is_secret(const Json& object, std::string_view name) {
+    // Only a quota has a number as its value.
+    if (name == "key" || name == "value") return !object.number("value");
+    return name == "headers" || name == "password" || name == "draft";
+}
+
 void write_without_secrets(const Json& json, JsonWriter& out) {
     switch (json.kind()) {
         case Json::Kind::null: out.null(); break;
         case Json::Kind::boolean: out.flag(json.is_true()); break;
-        case Json::Kind::number: out.number(json.as_integer().value_or(0)); break;
+        case Json::Kind::number:
+            json.as_integer() ? out.number(*json.as_integer()) : out.number(json.as_double());
+            break;
         case Json::Kind::text: out.text(json.value()); break;
         case Json::Kind::list:
             out.open('[');
@@ -28,8 +36,7 @@ void write_without_secrets(const Json& json, JsonWriter& out) {
             out.open('{');
             for (size_t i = 0; i < json.keys().size(); ++i) {
                 const std::string& name = json.keys()[i];
-                if (name != "key" && name != "value" && name != "headers")
-                    write_without_secrets(json.items()[i], out.key(name));
+                if (!is_secret(json, name)) write_without_secrets(json.items()[i], out.key(name));
             }
             out.close('}');
             break;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records a change that a user has requested in the console, in the server log and the audit log.
-// Neither gets the contents of a record or the value of a setting.
+// Neither gets the contents of a record or a schema, a password, or the value of a setting.
 #pragma once
 
 #include <string>

@@ -6,6 +6,7 @@
 #include "features/console/calls.h"
 
 #include "config/topic_config.h"
+#include "metadata/balancer_state.h"
 
 namespace ottla::console {
 
@@ -23,10 +24,13 @@ void write_series(const TrafficHistory::Series& series, JsonWriter& out) {
     out.close(']');
 }
 
-void write_broker(const metadata::Broker& node, bool with_endpoints, JsonWriter& out) {
+void write_broker(const metadata::Broker& node,
+                  bool is_leaving,
+                  bool with_endpoints,
+                  JsonWriter& out) {
     out.open('{').key("id").number(node.id.value()).key("rack").text(node.rack.value_or(""));
     out.key("fenced").flag(node.fenced).key("stopping").flag(node.in_controlled_shutdown);
-    out.key("endpoints").open('[');
+    out.key("decommissioned").flag(is_leaving).key("endpoints").open('[');
     for (const metadata::ListenerEndpoint& at : node.endpoints) {
         if (with_endpoints) out.text(at.listener + "://" + to_string(Endpoint{at.host, at.port}));
     }
@@ -81,8 +85,9 @@ JsonTask call_node(Calls& calls, Caller& caller, const Json& /*params*/) {
     if (!has_details) reasons.clear();
     write_conditions(report.node.conditions(), has_details, out.key("reasons").list(reasons));
     out.key("metrics").text(has_details ? report.metrics : "").key("brokers").open('[');
+    const auto leaving = metadata::decommissioned_brokers(caller.services().metadata.image());
     for (const auto& [id, known] : caller.services().metadata.image().brokers) {
-        write_broker(*known, has_details, out);
+        write_broker(*known, leaving.contains(id), has_details, out);
     }
     co_return out.close(']').close('}').take();
 }

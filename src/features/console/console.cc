@@ -42,6 +42,7 @@ int http_status(ErrorCode code) {
         case ErrorCode::sasl_authentication_failed: return 401;
         case ErrorCode::policy_violation:
         case ErrorCode::cluster_authorization_failed:
+        case ErrorCode::group_authorization_failed:
         case ErrorCode::topic_authorization_failed: return 403;
         case ErrorCode::not_found:
         case ErrorCode::unknown_topic_or_partition: return 404;
@@ -82,12 +83,14 @@ void Console::add_routes(http::Router& router) {
 void Console::on_serving() {
     if (services_.node.is_broker && services_.node.settings.flag(setting::kOttlaConsoleEnable)) {
         calls_.history().start();
+        calls_.recorder().start();
     }
 }
 
 Task<> Console::close_routes() {
     co_await peers_.close();
     co_await logins_.close();
+    co_await calls_.recorder().stop();
     co_await calls_.history().stop();
 }
 
@@ -175,7 +178,11 @@ std::string Console::describe_session(const http::Request& request) const {
     out.key("needsLogin").flag(!user && web::requires_login(services_, node_view_));
     out.key("passwordLogin").flag(methods.password).key("tokenLogin").flag(methods.token);
     out.key("mayWrite").flag(check_call(request, Reach::write, user.has_value()).has_value());
-    return out.close('}').take();
+    // For the errors that come without a message.
+    constexpr int16_t kMaxKafkaError = 150;
+    out.key("errorNames").open('[');
+    for (int16_t code = 0; code <= kMaxKafkaError; ++code) out.text(name_of(ErrorCode{code}));
+    return out.close(']').close('}').take();
 }
 
 JsonTask Console::run_call(const http::Request& request) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The calls that show the schema registry. None of them changes it.
+// The calls that show the schema registry, and the one that registers a version.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -69,6 +69,18 @@ JsonTask call_subject(Calls& calls, Caller& caller, const Json& params) {
             .take();
     };
     co_return co_await run_on_worker(caller.runtime(), work);
+}
+
+JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params) {
+    RegistryClient registry(calls.registry(), caller);
+    CO_TRY(const std::string subject, name_in(params, "subject"));
+    CO_TRY(client::SchemaEntry entry,
+           co_await registry.get(subject, params.text("old").value_or("latest")));
+    entry.id = entry.version = 0;
+    entry.text = params.text("draft").value_or("");
+    CO_TRY_STATUS(co_await registry.register_schema(entry, false));
+    CO_TRY(const client::SchemaEntry stored, co_await registry.look_up(entry, false));
+    co_return JsonWriter().open('{').key("version").number(stored.version).close('}').take();
 }
 
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params) {

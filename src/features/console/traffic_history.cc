@@ -2,6 +2,7 @@
 #include "features/console/traffic_history.h"
 
 #include <algorithm>
+#include <span>
 
 namespace ottla::console {
 
@@ -13,6 +14,27 @@ Task<> TrafficHistory::stop() {
 const TrafficHistory::Series* TrafficHistory::series(const Uuid& topic) const {
     const auto found = topics_.find(topic);
     return found == topics_.end() ? nullptr : found->second.series.get();
+}
+
+Task<std::vector<std::pair<Uuid, Rates>>> TrafficHistory::mean_rates(Duration span) const {
+    const auto count = static_cast<size_t>(span / kInterval);
+    std::vector<std::pair<Uuid, Rates>> means;
+    server::Slices slices;
+    for (auto at = topics_.begin(); at != topics_.end();) {
+        const Uuid id = at->first;
+        const Topic& topic = (at++)->second;
+        if (topic.series && topic.last_seen - topic.last_active < count) {
+            Rates& mean = means.emplace_back(id, Rates()).second;
+            for (const Rates& rates : std::span(*topic.series).last(count)) {
+                mean.bytes_in += rates.bytes_in / static_cast<float>(count);
+                mean.bytes_out += rates.bytes_out / static_cast<float>(count);
+            }
+        }
+        if (!slices.is_over()) continue;
+        co_await frontend_.runtime().yield();
+        at = topics_.upper_bound(id);
+    }
+    co_return means;
 }
 
 Task<> TrafficHistory::sample_loop() {

@@ -6,6 +6,8 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "server/topic_stats.h"
 
@@ -33,6 +35,8 @@ public:
     Task<> stop();
     /// Null if all its rates are zero. Valid until the caller waits.
     [[nodiscard]] const Series* series(const Uuid& topic) const;
+    /// Of the topics with traffic in the last `span`, which is a multiple of kInterval.
+    [[nodiscard]] Task<std::vector<std::pair<Uuid, Rates>>> mean_rates(Duration span) const;
 
 private:
     struct Topic {

@@ -21,6 +21,13 @@ FetchSessions::Limits session_limits(const NodeFacts& node) {
     return {.sessions = std::min(slots, share), .bytes = node.memory.client_bytes / kSessionsPart};
 }
 
+Histogram& latency_at(Metrics& metrics, const char* labels) {
+    return metrics.histogram(
+        "ottla_consumer_fetch_duration_seconds",
+        "Latency of consumers' fetches; at the end of the log it includes the wait for records.",
+        labels);
+}
+
 }  // namespace
 
 Fetch::Fetch(const Services& services, server::Frontend& frontend, ReplicaStatus& replicas)
@@ -36,7 +43,9 @@ Fetch::Fetch(const Services& services, server::Frontend& frontend, ReplicaStatus
       follower_sessions_(services,
                          reader_,
                          frontend.memory().responses(RequestClass::replication),
-                         replicas.isolation()) {
+                         replicas.isolation()),
+      latency_at_end_(latency_at(services.metrics, R"(position="end")")),
+      latency_behind_(latency_at(services.metrics, R"(position="behind")")) {
     frontend.add_apis(*this, server::fetch_apis());
 }
 

@@ -11,6 +11,7 @@
 #include "features/fetch/fetch_sessions.h"
 #include "features/fetch/follower_sessions.h"
 #include "features/fetch/partition_reader.h"
+#include "ottla/metrics.h"
 #include "shard/feature.h"
 
 namespace ottla::server {
@@ -31,6 +32,10 @@ public:
     [[nodiscard]] size_t max_response_bytes() const { return max_response_bytes_; }
     /// Consumers are sent to a replica in their rack (KIP-392).
     [[nodiscard]] bool is_rack_aware() const { return is_rack_aware_; }
+    /// Of consumers. A fetch that has parked has mostly waited for new records.
+    [[nodiscard]] Histogram& latency(bool has_parked) {
+        return has_parked ? latency_at_end_ : latency_behind_;
+    }
 
 private:
     PartitionTable& partitions_;
@@ -39,6 +44,8 @@ private:
     PartitionReader reader_;
     FetchSessions sessions_;
     FollowerFetchSessions follower_sessions_;
+    Histogram& latency_at_end_;
+    Histogram& latency_behind_;
 };
 
 }  // namespace ottla::broker

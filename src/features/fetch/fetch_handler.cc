@@ -149,10 +149,9 @@ ShardedFetch::Start start_of(const Context& context,
 void count_item(const Context& context, const FetchTopic& named, const ShardedFetch::Item& item) {
     RequestCounters& counters = context.frontend().counters();
     if (!item.result.records.empty()) {
-        TrafficCounts& counts = counters.traffic(item.partition.key);
-        counts.bytes_out += item.result.records.size();
-        counts.records_out +=
-            static_cast<uint64_t>(item.result.records_end - item.partition.position.from);
+        context.count_consumed(
+            item.partition.key, item.result.records.size(),
+            static_cast<uint64_t>(item.result.records_end - item.partition.position.from));
     } else if (item.result.error != ErrorCode::none) {
         const metadata::TopicPtr topic = find_topic(context, named.name, named.id);
         const PartitionIndex index = item.partition.key.index;
@@ -320,8 +319,12 @@ Task<Fetched> fetch_in_session(FetchContext context,
         {.limits = limits, .may_read_small = !caller.is_follower()});
     ShardedFetch set(context, context.feature().reader(), std::move(caller), std::move(items),
                      start);
+    // Not from `arrived`: a standing poll has waited for records since then.
+    const Instant began = context.runtime().now();
     const bool has_read = co_await planner.run(set);
     context.session.reads_at_end = set.was_at_end();
+    if (!set.caller().is_follower())
+        context.feature().latency(set.has_parked()).observe(context.runtime().now() - began);
 
     const size_t found_bytes = quota ? set.progress().found_bytes : 0;
     const Charged charged = co_await charge_bytes(context, quota, found_bytes);
@@ -374,11 +377,10 @@ Task<Answer> decode_and_fetch(FetchContext context, Buffer body, Instant arrived
     body = Buffer();
     auto fetching = fetch(context, *std::move(request), arrived);
     Fetched fetched = co_await std::move(fetching);
-    RequestCounters& counters = context.frontend().counters();
-    counters.count_error(protocol::ApiKey::fetch, fetched.response.error_code);
+    context.count_error(fetched.response.error_code);
     for (const auto& topic : fetched.response.responses) {
         for (const auto& data : topic.partitions) {
-            counters.count_error(protocol::ApiKey::fetch, data.error_code);
+            context.count_error(data.error_code);
         }
     }
     Answer result{.frame = protocol::response_frame(context.header.correlation_id,

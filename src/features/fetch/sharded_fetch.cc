@@ -170,6 +170,7 @@ Watched ShardedFetch::watched() const {
 }
 
 Task<bool> ShardedFetch::park(size_t missing_bytes, Instant deadline) {
+    has_parked_ = true;
     bool had_records = false;
     for (Item& item : items_) {
         had_records = had_records || !item.result.records.empty();

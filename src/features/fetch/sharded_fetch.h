@@ -46,6 +46,7 @@ public:
     [[nodiscard]] std::vector<Item>& items() { return items_; }
     /// Its last wait began with nothing to read, so the reader's next fetch is likely to wait too.
     [[nodiscard]] bool was_at_end() const { return was_at_end_; }
+    [[nodiscard]] bool has_parked() const { return has_parked_; }
     /// The items as their results show them.
     [[nodiscard]] Watched watched() const;
 
@@ -87,6 +88,7 @@ private:
     /// False until the results come from a look at the partitions, or from the reader's session.
     bool has_results_;
     bool was_at_end_ = false;
+    bool has_parked_ = false;
 };
 
 }  // namespace ottla::server

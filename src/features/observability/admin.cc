@@ -29,6 +29,12 @@ Task<Status> answer_at_all(ShardMonitor& there) {
     co_return Status();
 }
 
+Task<Status> add_positions(ShardMonitor& there, std::vector<broker::GroupPosition>& positions) {
+    std::vector<broker::GroupRebalances> rebalances;
+    co_await there.groups().report(positions, rebalances);
+    co_return Status();
+}
+
 void add_shards(const std::vector<ShardView>& views, Exposition& out) {
     for (const ShardView& view : views) {
         const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
@@ -99,12 +105,16 @@ Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
 
 }  // namespace
 
-Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const broker::NodeView& node)
+Admin::Admin(const broker::Services& services,
+             ShardMonitor& monitor,
+             QueueMonitor& queues,
+             const broker::NodeView& node)
     : Feature(services),
       runtime_(services.ports.runtime),
       node_(services.node),
       metadata_(services.metadata),
       monitor_(monitor),
+      queues_(queues),
       health_(services, monitor, node),
       group_lag_(services, monitor) {}
 
@@ -153,6 +163,31 @@ Task<std::vector<health::Condition>> Admin::conditions() {
 Task<health::Assessment> Admin::assess_cluster(std::optional<controller::Asker> user) {
     const health::ClusterState state = co_await health_.survey_cluster(std::move(user));
     co_return health::assess(state);
+}
+
+Task<broker::GroupLags> Admin::group_lags() {
+    std::vector<broker::GroupPosition> positions = co_await share_positions(monitor_);
+    broker::QueueBacklogs queues = co_await queues_.measure(positions);
+    auto add = [&positions](ShardMonitor& there) { return add_positions(there, positions); };
+    for (uint32_t index = 0; index < router().count(); ++index)
+        (void)co_await monitor_.on(ShardIndex{index}, add);
+    broker::GroupLags result{{}, positions.size()};
+    const Lags lags = co_await group_lag_.measure(std::move(positions), std::move(queues));
+    std::set<std::string> unknown;
+    server::Slices slices;
+    for (const auto& [whose, lag] : lags) {
+        if (slices.is_over()) co_await runtime_.yield();
+        result.totals[whose.first] += lag.records;
+        if (lag.unknown_partitions > 0) unknown.insert(whose.first);
+    }
+    for (const std::string& group : unknown) result.totals.erase(group);
+    co_return result;
+}
+
+Task<broker::QueueBacklogs> Admin::queue_backlogs(std::set<std::string> groups) {
+    std::vector<broker::GroupPosition> positions = co_await share_positions(monitor_);
+    std::erase_if(positions, [&groups](const auto& one) { return !groups.contains(one.group); });
+    co_return co_await queues_.measure(positions);
 }
 
 Task<std::vector<ShardView>> Admin::view_shards() {
@@ -258,12 +293,13 @@ Task<http::Response> Admin::metrics(http::Request request) {
     }
     co_await write_client_series(runtime_, monitor_.client_metrics(), series);
     std::vector<broker::GroupPosition> positions = co_await write_group_metrics(monitor_, series);
+    broker::QueueBacklogs queues = co_await queues_.measure(positions);
     for (ShardView& shard : shards) {
         add_rebalances(shard, out);
         positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),
                          std::make_move_iterator(shard.positions.end()));
     }
-    auto measuring = group_lag_.measure(std::move(positions));
+    auto measuring = group_lag_.measure(std::move(positions), std::move(queues));
     const Lags lags = co_await std::move(measuring);
     co_await write_group_lag(runtime_, lags, series);
     http::Response response =

@@ -20,14 +20,20 @@
 #include "features/observability/exposition.h"
 #include "features/observability/group_lag.h"
 #include "features/observability/health_monitor.h"
+#include "features/observability/queue_monitor.h"
 #include "http/router.h"
 #include "shard/services.h"
 
 namespace ottla::admin {
 
-class Admin final : public broker::Feature, public broker::HealthReporter {
+class Admin final : public broker::Feature,
+                    public broker::HealthReporter,
+                    public broker::LagReporter {
 public:
-    Admin(const broker::Services& services, ShardMonitor& monitor, const broker::NodeView& node);
+    Admin(const broker::Services& services,
+          ShardMonitor& monitor,
+          QueueMonitor& queues,
+          const broker::NodeView& node);
 
     void add_routes(http::Router& router) override;
     Task<> close_routes() override;
@@ -35,6 +41,8 @@ public:
     Task<std::vector<health::Condition>> conditions() override;
     Task<broker::HealthReport> report() override;
     Task<health::Assessment> assess_cluster(std::optional<controller::Asker> user) override;
+    Task<broker::GroupLags> group_lags() override;
+    Task<broker::QueueBacklogs> queue_backlogs(std::set<std::string> groups) override;
 
 private:
     Task<http::Response> live(http::Request request);
@@ -49,6 +57,7 @@ private:
     const broker::NodeFacts& node_;
     const broker::MetadataView& metadata_;
     ShardMonitor& monitor_;
+    QueueMonitor& queues_;
     HealthMonitor health_;
     WallTime started_;
     GroupLag group_lag_;

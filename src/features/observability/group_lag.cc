@@ -13,7 +13,8 @@ GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
       metadata_(services.metadata),
       end_offsets_(monitor.frontend(), server::EndOffsets::From::any_replica) {}
 
-Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
+Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
+                             broker::QueueBacklogs queues) {
     std::map<broker::PartitionKey, Offset> smallest;
     std::vector<broker::PartitionKey> keys;
     keys.reserve(positions.size());
@@ -56,12 +57,20 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
             continue;
         }
         lag.is_measured = true;
-        const int64_t records = range->second.lag(positions[i].committed, positions[i].finished);
+        const auto queue =
+            queues.empty()
+                ? queues.end()
+                : queues.find({positions[i].group, positions[i].topic, positions[i].partition});
+        const int64_t records = queue != queues.end() ? queue->second.due
+                                                      : range->second.lag(positions[i].committed,
+                                                                          positions[i].finished);
         if (records <= 0) continue;
         lag.records += records;
-        lag.age = std::max(
-            lag.age, histories_[keys[i]].age(
-                         runtime_.now(), std::max(positions[i].committed, range->second.start)));
+        Duration age = histories_[keys[i]].age(
+            runtime_.now(), std::max(positions[i].committed, range->second.start));
+        if (queue != queues.end() && queue->second.unexamined == 0)
+            age = std::min<Duration>(age, std::chrono::milliseconds(queue->second.late_ms));
+        lag.age = std::max(lag.age, age);
     }
     co_return lags;
 }

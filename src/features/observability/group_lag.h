@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "contracts/lag_report.h"
 #include "features/observability/end_history.h"
 #include "features/observability/shard_view.h"
 #include "server/end_offsets.h"
@@ -29,7 +30,8 @@ class GroupLag {
 public:
     GroupLag(const broker::Services& services, ShardMonitor& monitor);
 
-    Task<Lags> measure(std::vector<broker::GroupPosition> positions);
+    /// The records of `queues` that are not due are no lag.
+    Task<Lags> measure(std::vector<broker::GroupPosition> positions, broker::QueueBacklogs queues);
     Task<> close() { return end_offsets_.close(); }
 
 private:

@@ -66,17 +66,33 @@ void write_memberships(const std::vector<GroupActivity>& shards, SeriesWriter& o
     }
 }
 
-}  // namespace
-
-Task<std::vector<broker::GroupPosition>> write_group_metrics(ShardMonitor& monitor,
-                                                             SeriesWriter& out) {
+Task<std::vector<GroupActivity>> group_activity(ShardMonitor& monitor) {
     std::vector<Task<GroupActivity>> calls;
     for (uint32_t index = 0; index < monitor.router().count(); ++index) {
         auto work = [](ShardMonitor& there) { return there.groups().activity(); };
         calls.push_back(monitor.on(ShardIndex{index}, work));
     }
-    const std::vector<GroupActivity> shards =
-        co_await when_all(monitor.runtime(), std::move(calls));
+    co_return co_await when_all(monitor.runtime(), std::move(calls));
+}
+
+std::vector<broker::GroupPosition> positions_in(const std::vector<GroupActivity>& shards) {
+    std::vector<broker::GroupPosition> positions;
+    for (const GroupActivity& shard : shards)
+        positions.insert(positions.end(), shard.share_positions.begin(),
+                         shard.share_positions.end());
+    return positions;
+}
+
+}  // namespace
+
+Task<std::vector<broker::GroupPosition>> share_positions(ShardMonitor& monitor) {
+    const std::vector<GroupActivity> shards = co_await group_activity(monitor);
+    co_return positions_in(shards);
+}
+
+Task<std::vector<broker::GroupPosition>> write_group_metrics(ShardMonitor& monitor,
+                                                             SeriesWriter& out) {
+    const std::vector<GroupActivity> shards = co_await group_activity(monitor);
     write_memberships(shards, out);
     server::Slices slices;
     // By partition, because a sum would fall when one partition moves to another leader.
@@ -93,11 +109,7 @@ Task<std::vector<broker::GroupPosition>> write_group_metrics(ShardMonitor& monit
             }
         }
     }
-    std::vector<broker::GroupPosition> positions;
-    for (const GroupActivity& shard : shards)
-        positions.insert(positions.end(), shard.share_positions.begin(),
-                         shard.share_positions.end());
-    co_return positions;
+    co_return positions_in(shards);
 }
 
 }  // namespace ottla::admin

@@ -9,6 +9,7 @@
 
 namespace ottla::admin {
 
+Task<std::vector<broker::GroupPosition>> share_positions(ShardMonitor& monitor);
 /// Returns the positions of the share groups, from which their lag follows.
 Task<std::vector<broker::GroupPosition>> write_group_metrics(ShardMonitor& monitor,
                                                              SeriesWriter& out);

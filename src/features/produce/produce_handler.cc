@@ -125,17 +125,15 @@ void add_leader_hints(const Context& context, ProduceResponse& response) {
 void count_append(const Context& context,
                   int32_t partition,
                   const replication::Appended& appended) {
-    TrafficCounts& counts =
-        context.frontend().counters().traffic({appended.topic_id, PartitionIndex{partition}});
-    counts.bytes_in += appended.bytes;
-    counts.records_in += static_cast<uint64_t>(appended.end - appended.base_offset);
+    context.count_produced({appended.topic_id, PartitionIndex{partition}}, appended.bytes,
+                           static_cast<uint64_t>(appended.end - appended.base_offset));
 }
 
 void count_rejection(const Context& context,
                      const ProduceResponse::TopicProduceResponse& named,
                      const PartitionAnswer& partition) {
     RequestCounters& counters = context.frontend().counters();
-    counters.count_error(protocol::ApiKey::produce, partition.error_code);
+    context.count_error(partition.error_code);
     const metadata::TopicPtr topic = find_topic(context, named.name, named.topic_id);
     const PartitionIndex index{partition.index};
     if (topic && topic->partition(index) != nullptr) {

@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 import threading
 import time
@@ -17,7 +18,8 @@ import urllib.parse
 import tiered
 from console_client import AUTHORIZER, Node, SecuredCluster
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
-from harness import cli, free_port
+from harness import OTTLA, cli, free_port
+from load_views_test import SMALL, create_queue, make_dead_letters
 from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
 from playwright.sync_api import expect, sync_playwright
@@ -74,6 +76,27 @@ class BrowserTest(unittest.TestCase):
         self.assertEqual(self.page.evaluate("""[...document.querySelectorAll("html, .scroll, dialog")]
             .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.innerText.slice(0, 80))"""), [], name)
         self.assertEqual(self.page.evaluate('[window.injected, document.querySelector("b, img[src=x]")]'), [None, None])
+
+    def press(self, name):
+        dialog = self.page.locator("dialog")
+        (dialog if dialog.count() else self.page).get_by_role("button", name=name, exact=True).click()
+
+    def fill(self, values, button, *texts):
+        dialog = self.page.locator("dialog")
+        for label, value in values.items():
+            control = (dialog if dialog.count() else self.page).get_by_label(label, exact=True)
+            (control.select_option if control.evaluate("(one) => one.tagName") == "SELECT" else control.fill)(value)
+        self.press(button)
+        self.see(*texts)
+
+    def confirm(self, name):
+        self.press(name)
+        expect(self.page.locator("dialog")).to_have_count(0)
+
+    def screenshots(self, name):
+        for size in ("phone", "desktop"):
+            self.page.set_viewport_size(SIZES[size])
+            self.screenshot(f"{name}-{size}")
 
 
 class Mirrors(BrowserTest):
@@ -185,7 +208,7 @@ class BalancerAndQueues(BrowserTest):
             "--set=ottla.balancer.mode=full", "--set=ottla.balancer.disk.max.percent=100")
         cli(cluster, "broker", "decommission", "3", "--execute", "--no-wait")
         self.go("overview")
-        self.see("Moving", "3 → 4", "Running", "it starts in")
+        self.see("Moving", "3 → 4", "Running", "it starts in", "Decommissioning")
         for size, viewport in SIZES.items():
             self.page.set_viewport_size(viewport)
             self.row("3 → 4").first.scroll_into_view_if_needed()
@@ -223,6 +246,9 @@ class Pages(BrowserTest):
     def test_every_page_at_both_widths_in_light_and_dark(self):
         pages = [("overview", ["overview"], ["The cluster is healthy", "3 of 3", "Follower", "peak"]),
                  ("broker", ["brokers", "2"], ["Online", "admin.listener", "peak"]),
+                 ("history", ["history"], ["Disk saturation", "Steps of 10 s"]),
+                 ("clients", ["clients"], [MARKUP, "analytics-1", "KiB/s"]),
+                 ("topic-history", ["topics", "clickstream", "history"], ["Steps of 10 s"]),
                  ("topics", ["topics"], ["inventory.updates"]),
                  ("records", ["topics", "orders"], ["50 records", f"{ORDERS} records"]),
                  ("hostile", ["topics", "hostile"], [MARKUP, "62 00 ff fe", "evil\\u202egnp.exe\\u001b[2J", "peak"]),
@@ -439,27 +465,6 @@ class Work(BrowserTest):
         cls.node = stack.enter_context(cls.cluster).nodes[0]
         cls.shop = Shop(cls.cluster, stack)
 
-    def press(self, name):
-        dialog = self.page.locator("dialog")
-        (dialog if dialog.count() else self.page).get_by_role("button", name=name, exact=True).click()
-
-    def fill(self, values, button, *texts):
-        dialog = self.page.locator("dialog")
-        for label, value in values.items():
-            control = (dialog if dialog.count() else self.page).get_by_label(label, exact=True)
-            (control.select_option if control.evaluate("(one) => one.tagName") == "SELECT" else control.fill)(value)
-        self.press(button)
-        self.see(*texts)
-
-    def confirm(self, name):
-        self.press(name)
-        expect(self.page.locator("dialog")).to_have_count(0)
-
-    def screenshots(self, name):
-        for size in ("phone", "desktop"):
-            self.page.set_viewport_size(SIZES[size])
-            self.screenshot(f"{name}-{size}")
-
     def test_a_record_is_produced_where_its_key_belongs(self):
         page = self.open(self.node)
         self.go("topics", "clickstream")
@@ -610,6 +615,163 @@ class Work(BrowserTest):
         self.confirm("Create with these settings")
         self.assertEqual(ask(self.node, "topic", "describe", "tuned")[0]["settings"],
                          {"retention.ms": "86400000", "cleanup.policy": "compact"})
+
+
+class Incident(BrowserTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.stack = cls.enterClassContext(contextlib.ExitStack())
+        cls.cluster = LocalCluster()
+        for node in cls.cluster.nodes:
+            node.overrides += ["ottla.console.writable=true", f"schema.registry.listener=127.0.0.1:{free_port()}",
+                               *SMALL]
+        cls.node = cls.stack.enter_context(cls.cluster).nodes[0]
+        cls.cluster.nodes[2].restart("stop")
+        wait_until(lambda: is_ready(cls.cluster.nodes[2]))
+        cls.shop = Shop(cls.cluster, cls.stack)
+        cls.shop.start_traffic()
+        cls.shop.start_consumer("analytics", MARKUP, "clickstream")
+
+    def point_at(self, chart, pattern):
+        canvas = self.page.get_by_role("img", name=chart, exact=True)
+
+        def shows_value():
+            for from_right in (60, 40, 20):
+                canvas.hover(position={"x": canvas.bounding_box()["width"] - from_right, "y": 60})
+            return re.search(pattern, canvas.locator("+ .tip").inner_text())
+
+        wait_until(shows_value)
+
+    def test_the_history_has_values_under_the_pointer_and_marks_events(self):
+        cli(self.cluster, "config", "alter", "group", MARKUP, "--set", "share.auto.offset.reset=earliest")
+        page = self.open(self.node, "history")
+        self.see("Broker 3 restarted", f"Group {MARKUP} changed: share.auto.offset.reset")
+        for chart, unit in (("Disk use", "%"), ("Disk saturation", "%"), ("Fetch latency at the log end", " m?s"),
+                            ("Produce latency", " m?s"), ("Produced", " KiB/s")):
+            self.point_at(chart, rf"Broker 2: [\d.]+{unit}")
+        page.screenshot(path=SCREENSHOTS / "history-pointer.png", full_page=True)
+        self.go("groups", "billing")
+        self.point_at("Lag", "Lag: 60")
+        page.route("**/calls/Node*", lambda route: route.fulfill(json=route.fetch().json() | {"brokers": [{"id": 4}]}))
+        self.see("Broker 4 does not respond, so its part is missing")
+        page.unroute_all(behavior="ignoreErrors")
+
+        def as_after_a_day(route):
+            history = route.fetch().json()
+            history["startedAt"] -= 86_400_000
+            history["series"]["produced"] = [at % 200 * 10_000 for at, _ in enumerate(history["series"]["produced"])]
+            route.fulfill(json=history)
+
+        self.go("users")
+        page.route("**/calls/History*", as_after_a_day)
+        self.go("history")
+        self.see("Steps of 120 s")
+        self.screenshot("history-day")
+        page.unroute_all(behavior="ignoreErrors")
+
+    def test_a_topic_names_its_clients_and_one_gets_a_quota(self):
+        self.open(self.node, "users")
+        self.go("topics", "clickstream", "clients")
+        expect(self.row("wire")).to_contain_text("writes clickstream")
+        expect(self.row(MARKUP)).to_contain_text("librdkafka")
+        self.row(MARKUP).get_by_role("button", name="Quota").click()
+        self.fill({"Consumed bytes per second": "1,5"}, "Preview", "is not a valid quota")
+        self.screenshots("quota")
+        self.fill({"Consumed bytes per second": "2 KiB"}, "Preview", "none → 2.0 KiB/s")
+        self.confirm("Save")
+        self.assertEqual([(row["user"], row["client_id"]) for row in ask(self.cluster, "quota", "list")],
+                         [("ANONYMOUS", MARKUP)])
+        self.see("Throttled")
+        self.screenshots("topic-clients")
+        self.row(MARKUP).get_by_role("button", name="Quota").click()
+        self.fill({"Consumed bytes per second": "none"}, "Preview", "2.0 KiB/s → none")
+        self.confirm("Save")
+
+    def test_a_queue_shows_what_is_late_and_its_dead_letters_are_redriven_by_cause(self):
+        create_queue(self.node, "ottla.share.max.unfinished.records=100")
+        make_dead_letters(self.node, MARKUP.encode())
+        cli(self.node, "produce", "jobs", "--deliver-at", "1h", stdin=b"later\n" * 300)
+        worker = self.enterContext(subprocess.Popen(
+            [OTTLA, "consume", "jobs", "--share", "--group", "workers", "--bootstrap-server", self.node.address]))
+        self.addCleanup(worker.kill)
+        page = self.open(self.node, "groups")
+        expect(self.row("workers").locator("td")).to_have_text(
+            ["workers", "Stable", "share", "1", re.compile("."), "0", "0 s"])
+        cli(self.node, "produce", "jobs", stdin=b"now\n" * 5000)
+        expect(self.row("workers").locator("td")).to_contain_text(["Late", "5,000"])
+        self.go("topics", "dlq.jobs")
+        self.see("Offset rejected by client.", "jobs-0 @ 2")
+        expect(page.locator("div.records")).not_to_contain_text("null")
+        self.screenshots("dead-letter-topic")
+        self.go("groups", "workers")
+        self.see("300 more are not due yet", "3 not redriven", MARKUP, "ottla.share.ordering", "max.delay.ms of jobs")
+        page.screenshot(path=SCREENSHOTS / "late-queue.png", full_page=True)
+        self.press("Redrive")
+        self.fill({"Cause": "rejected"}, "Preview", "Rejected, to jobs")
+        self.screenshots("redrive")
+        self.confirm("Send 2 records")
+        self.see("Sent 2 records again", "1 not redriven")
+        page.get_by_role("link", name="jobs-0 @ 1").click()
+        self.see("ottla-expires-at", within="dialog")
+
+    def test_partitions_are_added_and_a_topic_is_undeleted(self):
+        key = "customer-4f1c2a9e-77b0-4c35-9d1e-0a6b8c"
+        self.shop.write("fraud.alerts", 0, b"kept", key.encode())
+        page = self.open(self.node, "users")
+        self.go("topics", "fraud.alerts")
+        self.press("Add partitions")
+        self.fill({"New total": "1"}, "Preview", "2 or more")
+        self.fill({"New total": "4"}, "Preview", "1 → 4")
+        self.confirm("Add 3 partitions")
+        self.see("4 partitions")
+        self.go("trash")
+        cli(self.cluster, "topic", "delete", "fraud.alerts")
+        self.row("fraud.alerts").get_by_role("button", name="Undelete").click()
+        self.fill({"Name": "orders"}, "Preview")
+        self.fill({}, "Undelete", "already exists")
+        self.screenshots("undelete")
+        self.press("Back")
+        self.fill({"Name": "fraud.alerts"}, "Preview")
+        self.confirm("Undelete")
+        cli(self.cluster, "consume", "fraud.alerts", "--from-beginning", "--max-messages", "1")
+        page.get_by_role("link", name="fraud.alerts").click()
+        self.see("kept", key)
+        self.assertTrue(page.locator("button.record .key").evaluate("(one) => one.scrollWidth <= one.clientWidth"))
+
+    def test_a_schema_version_is_registered(self):
+        cli(self.node, "schema", "register", "totals", "-", "--type=avro", stdin=b'"int"')
+        self.open(self.node, "schemas").get_by_role("link", name="totals").click()
+        self.press("New version")
+        self.fill({"New schema": '"string"'}, "Preview", "would reject this schema")
+        self.fill({"New schema": '"long"'}, "Preview", "It is backward compatible")
+        self.screenshots("register")
+        self.confirm("Register")
+        self.see("Version 2", "Changes from version 1")
+
+    def test_a_user_is_added_and_deleted(self):
+        self.open(self.node, "users")
+        self.press("New user")
+        self.fill({"Name": MARKUP, "Password": "a", "Password again": "b"}, "Preview", "The passwords differ")
+        self.fill({"Password again": "a"}, "Preview", "SCRAM-SHA-512")
+        self.confirm("Save")
+        self.see(MARKUP)
+        self.screenshots("users")
+        self.assertEqual([row["user"] for row in ask(self.node, "user", "list")], [MARKUP] * 2)
+        self.row(MARKUP).get_by_role("button", name="Delete").click()
+        self.fill({"Type its name to confirm": MARKUP}, "Delete", "There are no SCRAM users")
+
+    def test_totals_errors_and_addresses_are_shown_whole(self):
+        self.shop.commit("partial", "orders", {0: 90})
+        page = self.open(self.node, "groups")
+        expect(self.row("partial").locator("td")).to_contain_text(["5 partitions without a commit", "≥ 10"])
+        self.go("groups", "partial")
+        self.see("and up to 500 in 5 partitions without a commit")
+        self.screenshots("uncommitted")
+        self.go("topics", "no such name")
+        self.see("letters, digits, dots")
+        page.set_viewport_size({"width": 1100, "height": 900})
+        self.go("overview")
+        self.assertEqual(page.get_by_text(self.node.address).evaluate("(one) => one.getClientRects().length"), 1)
 
 
 class ManyTopics(BrowserTest):

@@ -40,6 +40,8 @@ tests:
         values: "0+60x60"
       - series: 'ottla_group_lag_seconds{job="ottla", instance="a", group="busy", topic="t"}'
         values: "6000-60x60"
+      - series: 'ottla_group_lag_seconds{job="ottla", instance="a", group="pay.redrive.expired", topic="t"}'
+        values: "0+60x60"
     alert_rule_test:
       - eval_time: 30m
         alertname: OttlaGroupFallsBehind

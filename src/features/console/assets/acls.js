@@ -5,7 +5,7 @@ import { ApiError, call, checked } from "./api.js";
 import { h } from "./dom.js";
 import { InputError } from "./input.js";
 import { Table, texts } from "./table.js";
-import { badge, button, definitions, field, notice, openChange, openForm, select } from "./widgets.js";
+import { badge, button, definitions, field, notice, openChange, openForm, rowButton, select } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -189,13 +189,10 @@ function aclButtons(page, acl, done) {
         deleteAcl(acl).finally(done),
       ),
   };
-  // The label also keeps a refresh from reusing the button of another ACL.
   return h(
     "div",
     "row-actions",
-    Object.entries(actions).map(([verb, click]) =>
-      h("button", { type: "button", "aria-label": `${verb}: ${sentence(acl)}`, click }, verb),
-    ),
+    Object.entries(actions).map(([verb, click]) => rowButton(verb, sentence(acl), click)),
   );
 }
 

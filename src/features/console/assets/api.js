@@ -38,13 +38,23 @@ const ERRORS = {
   69: "The group does not exist.",
 };
 
+/** @type {string[]} by code, as the node has them */
+let errorNames = [];
+
+/** @param {number} code */
+function describeError(code) {
+  if (code === 17) return "A topic's name has 1 to 249 letters, digits, dots, underscores and hyphens";
+  return `The broker responded with ${errorNames[code] ?? "an unexpected error"} (${code})`;
+}
+
 export class ApiError extends Error {
   /**
    * @param {string} message
    * @param {boolean} isDenied
    */
   constructor(message, isDenied = false) {
-    super(capitalized(message) + (/[.?]$/.test(message) ? "" : "."));
+    // A leading "orders-1:" is a name.
+    super((/^\S+-\d+\b/.test(message) ? message : capitalized(message)) + (/[.?]$/.test(message) ? "" : "."));
     this.isDenied = isDenied;
   }
 }
@@ -56,7 +66,7 @@ export class ApiError extends Error {
 export function checked(part) {
   if (!part.errorCode) return part;
   const isDenied = [29, 30, 31, 53].includes(part.errorCode);
-  throw new ApiError(ERRORS[part.errorCode] ?? (part.errorMessage || `Kafka error ${part.errorCode}`), isDenied);
+  throw new ApiError(ERRORS[part.errorCode] ?? (part.errorMessage || describeError(part.errorCode)), isDenied);
 }
 
 /**
@@ -88,8 +98,10 @@ async function post(path, body, credentials) {
 }
 
 /** @returns {Promise<Session>} */
-export function loadSession() {
-  return post("session", {});
+export async function loadSession() {
+  const session = await post("session", {});
+  errorNames = session.errorNames;
+  return session;
 }
 
 /** @param {{user: string, password: string} | {token: string}} given */

@@ -3,6 +3,10 @@
 
 import { aclsPage } from "./acls.js";
 import { loadSession, logIn, logOut } from "./api.js";
+import { clientsPage } from "./clients.js";
+import { historyPage } from "./history.js";
+import { trashPage } from "./trash.js";
+import { usersPage } from "./users.js";
 import { h, route } from "./dom.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { mirrorPage, mirrorsPage } from "./mirrors.js";
@@ -19,18 +23,25 @@ import { button, field, form, icon, notice } from "./widgets.js";
 const THEME = "ottla.theme";
 const SECTIONS = /** @type {const} */ ([
   ["overview", "Overview"],
+  ["history", "History"],
+  ["clients", "Clients"],
   ["topics", "Topics"],
   ["schemas", "Schemas"],
   ["groups", "Groups"],
   ["transactions", "Transactions"],
   ["mirrors", "Mirrors"],
   ["settings", "Settings"],
+  ["users", "Users"],
   ["acls", "ACLs"],
 ]);
 
 /** @type {Record<string, [section: string, open: (page: Page, ...parts: string[]) => unknown]>} */
 const ROUTES = {
   overview: ["overview", overviewPage],
+  history: ["history", historyPage],
+  clients: ["clients", clientsPage],
+  trash: ["topics", trashPage],
+  users: ["users", usersPage],
   brokers: ["overview", brokerPage],
   topics: ["topics", (page, topic, ...rest) => (topic ? topicPage(page, topic, ...rest) : topicsPage(page, false))],
   "problem-topics": ["topics", (page) => topicsPage(page, true)],

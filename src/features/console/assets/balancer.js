@@ -3,7 +3,7 @@
 
 import { call, checked } from "./api.js";
 import { h, link } from "./dom.js";
-import { bytes, count } from "./format.js";
+import { byteRate, bytes, count } from "./format.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, section } from "./widgets.js";
 
@@ -11,11 +11,12 @@ import { badge, section } from "./widgets.js";
 /** @typedef {import("./table.js").Column<Message>[]} Columns */
 
 /** @param {Message} goal */
-function goalState({ isEnabled, running, planned, blocked, waiting }) {
+function goalState({ isEnabled, running, planned, blocked, waiting, uneven }) {
   if (!isEnabled) return badge("plain", "Off");
   if (running > 0) return [badge("info", "Moving"), " ", blocked];
   if (blocked) return [badge("warn", "Blocked"), " ", blocked];
   if (waiting) return [badge("plain", "Waiting"), " ", waiting];
+  if (uneven && planned === 0) return [badge("plain", "Uneven"), " ", uneven];
   return planned > 0 ? badge("info", "Moving") : badge("good", "Reached");
 }
 
@@ -44,19 +45,29 @@ export function balancerSection(page, isWanted) {
     texts("State", ({ isRunning }) => (isRunning ? "Running" : "Planned")),
     numbers("Left", ({ bytesLeft }) => bytesLeft, bytes),
   ];
+  /** @type {Columns} */
+  const loadColumns = [
+    { title: "Load of broker", cell: ({ brokerId }) => brokerId },
+    numbers("Stored", ({ stored }) => stored, bytes),
+    numbers("Sustained writes", ({ written }) => written, byteRate),
+    numbers("Sustained client traffic", ({ served }) => served, byteRate),
+  ];
+  const loads = new Table(loadColumns, { empty: "" });
   const goals = new Table(goalColumns, { empty: "" });
   const moves = new Table(moveColumns, { empty: "" });
-  const element = section("Balancer", h("div", "stack", goals.element, moves.element));
+  const element = section("Balancer", h("div", "stack", goals.element, loads.element, moves.element));
   element.hidden = true;
   const load = async () =>
     checked(await call("ListPartitionReassignments", { topics: [], ottlaBalancer: true })).ottlaBalancer;
   const refresh = page.poll(async () => {
-    /** @type {{mode: string, goals: Message[], moves: Message[]} | undefined} */
+    /** @type {{mode: string, goals: Message[], moves: Message[], loads?: Message[], uneven?: string} | undefined} */
     const status = isWanted() ? await load().catch(() => undefined) : undefined;
     element.hidden = !status?.mode;
     if (!status?.mode) return;
     const enabled = status.moves.filter((move) => status.goals.find(({ name }) => name === move.goal)?.isEnabled);
-    goals.update(status.goals);
+    goals.update(status.goals.map((goal) => ({ ...goal, uneven: goal.name === "balance" && status.uneven })));
+    loads.update(status.loads ?? []);
+    loads.element.hidden = !status.loads?.length;
     moves.update(enabled);
     moves.element.hidden = enabled.length === 0;
   });

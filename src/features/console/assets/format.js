@@ -23,6 +23,11 @@ function ifKnown(format) {
 export const count = ifKnown((value) => whole.format(value));
 export const recordRate = ifKnown((value) => `${compact.format(value)}/s`);
 
+export const percent = ifKnown((value) => `${compact.format(value)}%`);
+export const latency = ifKnown((ms) =>
+  ms < 1000 ? `${Number(ms.toPrecision(3))} ms` : `${compact.format(ms / 1000)} s`,
+);
+
 export const bytes = ifKnown((value) => {
   const power = Math.min(Math.floor(Math.log2(Math.max(value, 1)) / 10), 5);
   const scaled = value / 1024 ** power;

@@ -3,8 +3,10 @@
 
 import { call, checked, groupBy } from "./api.js";
 import { h, link, route, show } from "./dom.js";
-import { atLeast, count, duration, plural, timeInSeconds } from "./format.js";
-import { describeGroups, inputTopics, listGroups, loadGroup, measureLag, totalLag } from "./lag.js";
+import { atLeast, count, duration, plural, sum, timeInSeconds } from "./format.js";
+import { lagHistory } from "./history.js";
+import { queueSections } from "./queue.js";
+import { addUncommitted, describeGroups, inputTopics, listGroups, loadGroup, measureLag, totalLag } from "./lag.js";
 import { resetOffsets } from "./offsets.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, button, deleteButton, notice, section, stat } from "./widgets.js";
@@ -17,8 +19,22 @@ import { badge, button, deleteButton, notice, section, stat } from "./widgets.js
 /** With more groups, only those on the visible page get their lag. */
 const MAX_DESCRIBED = 500;
 
+/** Such a group only keeps the position of a redrive, so its lag means nothing. */
+const REDRIVE_POSITION = /.\.redrive(\.[a-z-]+)?$/;
+
+/** As in the health check. */
+const LATE_SECONDS = 5;
+
 /** @param {Group} group */
-function stateBadge({ state }) {
+function queuesOf({ positions = [] }) {
+  return positions.flatMap(({ share }) => share?.queue ?? []);
+}
+
+/** @param {Group} group */
+function stateBadge(group) {
+  const { state } = group;
+  if (queuesOf(group).some(({ lateMs }) => lateMs >= LATE_SECONDS * 1000))
+    return [badge("bad", "Late"), badge("plain", state)];
   return badge(state === "Stable" ? "good" : state === "Empty" || state === "Dead" ? "plain" : "warn", state);
 }
 
@@ -40,9 +56,10 @@ function rebalancesOf({ causes = [] }) {
  * @returns {import("./table.js").Column<Group>}
  */
 function lagColumn(title, name, format) {
-  const cell = (/** @type {Group} */ { positions }) => {
+  const cell = (/** @type {Group} */ { id, positions }) => {
+    if (REDRIVE_POSITION.test(id)) return "–";
     const lag = totalLag(positions);
-    return atLeast(format(lag[name]), lag.offline);
+    return atLeast(format(lag[name]), lag.offline + lag.uncommitted);
   };
   return { title, kind: "number", sort: ({ positions }) => totalLag(positions)[name], cell };
 }
@@ -59,10 +76,11 @@ export function groupTable(page, topic) {
       ({ id }) => id,
       "name",
       ({ id, positions }) => {
-        const { offline } = totalLag(positions);
+        const { offline, uncommitted } = totalLag(positions);
         return [
           link(id || "(empty id)", "groups", id),
           offline > 0 && badge("bad", `${plural(offline, "partition")} offline`),
+          uncommitted > 0 && badge("warn", `${plural(uncommitted, "partition")} without a commit`),
         ];
       },
     ),
@@ -90,6 +108,7 @@ export function groupTable(page, topic) {
       for (const group of groups) group.positions = group.positions?.filter((position) => position.topic === topic);
       groups = groups.filter(({ positions }) => positions?.length);
     }
+    await addUncommitted(cluster, groups);
     await measureLag(
       cluster,
       groups.flatMap(({ positions }) => positions ?? []),
@@ -110,22 +129,27 @@ export function groupsPage(page) {
   page.render("Groups", {}, groupTable(page));
 }
 
-/** @param {boolean} isShare */
-function positionTable(isShare) {
+/**
+ * @param {boolean} isShare
+ * @param {boolean} isQueue
+ */
+function positionTable(isShare, isQueue = false) {
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const delivery = [
     numbers("In flight", ({ share }) => share?.inFlight),
     numbers("Redeliveries", ({ share }) => share?.redeliveries, count, "wide"),
   ];
+  if (isQueue) delivery.push(numbers("Not due", ({ share }) => share?.queue?.notDue, count, "wide"));
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const columns = [
     texts(
       "Topic",
       ({ topic, partition }) => `${topic} ${partition}`,
       "name",
-      ({ topic, isOffline, share, deleted = 0 }) => [
+      ({ topic, isOffline, share, deleted = 0, committed, retained = 0 }) => [
         link(topic, "topics", topic),
         isOffline && badge("bad", "Offline"),
+        committed === undefined && retained > 0 && badge("warn", `No commit, ${plural(retained, "record")}`),
         deleted > 0 && badge("warn", `${count(deleted)} deleted unread`),
         ...["in back-off", "delayed", "behind their key"].map((cause, index) => {
           const waiting = share?.waiting[index] ?? 0;
@@ -140,8 +164,8 @@ function positionTable(isShare) {
     numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed, count, "wide"),
     numbers("High watermark", ({ end }) => end, count, "wide"),
     ...(isShare ? delivery : []),
-    numbers("Lag", ({ lag }) => lag),
-    numbers("Behind by", ({ seconds }) => seconds, duration),
+    numbers(isQueue ? "Due" : "Lag", ({ lag }) => lag),
+    numbers(isQueue ? "Late by" : "Behind by", ({ seconds }) => seconds, duration),
   ];
   return new Table(columns, { empty: "The group has committed no offsets." });
 }
@@ -217,6 +241,32 @@ function rebalanceTable() {
   return new Table(columns, { empty: "The coordinator has seen no rebalance of this group." });
 }
 
+/** @param {Group} group */
+function lagCards(group) {
+  const { records, seconds, offline, uncommitted, retained } = totalLag(group.positions);
+  const [total, age] = [count(records), duration(seconds)].map((text) => atLeast(text, offline + uncommitted));
+  const gaps = [
+    offline > 0 && badge("bad", `without ${plural(offline, "offline partition")}`),
+    uncommitted > 0 &&
+      h("div", {}, `and up to ${count(retained)} in ${plural(uncommitted, "partition")} without a commit`),
+  ];
+  const queues = queuesOf(group);
+  if (queues.length === 0)
+    return [
+      stat("Lag", total, [!offline && "records", ...gaps]),
+      stat("Behind by", age, "age of the oldest unread record"),
+    ];
+  const unexamined = sum(queues.map((one) => one.unexamined));
+  return [
+    stat("Due", total, [
+      `${count(sum(queues.map(({ notDue }) => notDue)))} more are not due yet`,
+      unexamined > 0 && h("div", {}, `${count(unexamined)} count as due until they are examined`),
+      ...gaps,
+    ]),
+    stat("Late by", age, "at least, for the record that has been due longest"),
+  ];
+}
+
 /**
  * @param {Page} page
  * @param {string} id
@@ -240,6 +290,10 @@ export function groupPage(page, id) {
   const sections = h("div", "page");
   const [topology, rebalances] = [topologyTable(), rebalanceTable()];
   let [type, positions, members] = ["", positionTable(false), memberTable(false)];
+  const history = section("History", lagHistory(page, id));
+  /** @type {ReturnType<typeof queueSections> | undefined} */
+  let queue;
+  sections.append(history);
   page.render(id, { parent: ["Groups", "groups"], actions }, stats, sections);
   const refresh = page.poll(async (cluster) => {
     const group = await loadGroup(cluster, id);
@@ -247,8 +301,8 @@ export function groupPage(page, id) {
     coordinator = group.coordinator;
     topics = [...new Set(group.positions?.map(({ topic }) => topic))].sort();
     reset.disabled = false;
+    await addUncommitted(cluster, [group]);
     await measureLag(cluster, group.positions ?? []);
-    const { records, seconds, offline } = totalLag(group.positions);
     show(
       stats,
       stat("State", stateBadge(group), ["coordinated by ", link(`broker ${coordinator}`, "brokers", coordinator)]),
@@ -256,21 +310,23 @@ export function groupPage(page, id) {
         `${group.type} protocol`,
         group.assignor && `, ${group.assignor}`,
       ]),
-      stat(
-        "Lag",
-        atLeast(count(records), offline),
-        offline ? badge("bad", `without ${plural(offline, "offline partition")}`) : "records",
-      ),
-      stat("Behind by", atLeast(duration(seconds), offline), "age of the oldest unread record"),
+      lagCards(group),
     );
-    if (type !== group.type) {
-      type = group.type;
-      [positions, members] = [positionTable(type === "share"), memberTable(type === "streams")];
-      sections.replaceChildren(
+    const kind = queuesOf(group).length > 0 ? "queue" : group.type;
+    if (type !== kind) {
+      type = kind;
+      if (group.type === "share") queue ??= queueSections(page, id, () => topics);
+      [positions, members] = [positionTable(group.type === "share", type === "queue"), memberTable(type === "streams")];
+      sections.replaceChildren();
+      show(
+        sections,
         section("Offsets", positions.element),
+        queue?.letters,
+        history,
         section("Members", members.element),
-        ...(type === "streams" ? [section("Topology", topology.element)] : []),
+        type === "streams" && section("Topology", topology.element),
         section("Last rebalances", rebalances.element),
+        queue?.settings,
       );
     }
     topology.update(group.subtopologies ?? []);

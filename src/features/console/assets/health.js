@@ -25,7 +25,7 @@ export class NodeReport {
     this.reasons = report.reasons;
     /** @type {Finding[]} */
     this.conditions = report.conditions ?? [];
-    /** @type {{id: number, rack: string, fenced: boolean, stopping: boolean, endpoints: string[]}[]} */
+    /** @type {{id: number, rack: string, fenced: boolean, stopping: boolean, decommissioned?: boolean, endpoints: string[]}[]} */
     this.brokers = report.brokers;
     /** False for a user who may not describe the cluster. */
     this.hasDetails = report.metrics !== "";

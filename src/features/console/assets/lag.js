@@ -2,13 +2,15 @@
 // Loads groups with their members, committed offsets and lag.
 
 import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
+import { sum } from "./format.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./api.js").TopicPartition} TopicPartition */
 /** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
-/** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, waiting: (number | undefined)[], consumers: number}} ShareProgress */
-/** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
+/** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, waiting: (number | undefined)[], consumers: number, queue?: Backlog}} ShareProgress */
+/** @typedef {TopicPartition & {group: string, due: number, notDue: number, unexamined: number, lateMs: number}} Backlog */
+/** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, retained?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
 /**
  * @typedef {object} Group
  * @property {string} id
@@ -145,6 +147,9 @@ async function addShareOffsets(cluster, node, groups) {
   const request = { groups: groups.map(({ id }) => ({ groupId: id, topics: null })) };
   const stored = await cluster.on(node, "DescribeShareGroupOffsets", request);
   const leaders = await cluster.onAll("DescribeShareGroupOffsets", { ...request, ottlaDelivery: true });
+  /** @type {Backlog[]} an older coordinator does not know the call */
+  const backlogs = await call("QueueBacklogs", { groups: groups.map(({ id }) => id) }, node).catch(() => []);
+  const queues = new Map(backlogs.map((one) => [`${keyOf(one)} ${one.group}`, one]));
   const known = (/** @type {number} */ value) => (value >= 0 ? value : undefined);
   for (const group of groups) {
     /** @type {(response: Message | undefined) => (Message & TopicPartition)[]} */
@@ -159,8 +164,10 @@ async function addShareOffsets(cluster, node, groups) {
       const { ottlaInFlight, ottlaRedeliveries } = live;
       // A leader learns of a reset only when a consumer fetches again.
       const { topic, partition, startOffset, lag } = consumers.has(keyOf(row)) ? live : row;
+      const queue = queues.get(`${keyOf(row)} ${group.id}`);
       const share = {
-        lag: known(lag),
+        queue,
+        lag: queue?.due ?? known(lag),
         inFlight: known(ottlaInFlight),
         redeliveries: known(ottlaRedeliveries),
         waiting: [live.ottlaWaitingRetry, live.ottlaWaitingDelay, live.ottlaWaitingKey].map(known),
@@ -210,6 +217,21 @@ export async function describeGroups(cluster, groups) {
 }
 
 /**
+ * Adds the other partitions of the groups' topics, so that a total can say that it leaves them out.
+ * @param {Cluster} cluster
+ * @param {Group[]} groups
+ */
+export async function addUncommitted(cluster, groups) {
+  const topicsOf = (/** @type {Group} */ { positions = [] }) => [...new Set(positions.map(({ topic }) => topic))];
+  const partitions = groupBy(await cluster.partitions([...new Set(groups.flatMap(topicsOf))]), ({ topic }) => topic);
+  for (const group of groups) {
+    const known = new Set(group.positions?.map(keyOf));
+    for (const { topic, partition } of topicsOf(group).flatMap((one) => partitions.get(one) ?? []))
+      if (!known.has(keyOf({ topic, partition }))) group.positions?.push({ topic, partition });
+  }
+}
+
+/**
  * One group with its members and offsets; undefined if a broker that may coordinate it does not respond.
  * @param {Cluster} cluster
  * @param {string} id
@@ -236,6 +258,7 @@ export async function measureLag(cluster, positions) {
   for (const position of positions) {
     position.end = ends.get(keyOf(position));
     position.isOffline = position.end === undefined && leaders.has(keyOf(position));
+    position.retained = (position.end ?? 0) - (starts.get(keyOf(position)) ?? position.end ?? 0);
     if (position.end === undefined || position.committed === undefined) continue;
     position.deleted = Math.max(0, (starts.get(keyOf(position)) ?? 0) - position.committed);
     position.lag = position.share
@@ -244,7 +267,9 @@ export async function measureLag(cluster, positions) {
   }
   if (timestamps.size > 100_000) timestamps.clear();
   const timeKey = (/** @type {Position} */ position) => `${keyOf(position)}@${position.committed}+${position.deleted}`;
-  const unknown = positions.filter((position) => position.lag && !timestamps.has(timeKey(position)));
+  const unknown = positions.filter(
+    (position) => position.lag && !position.share?.queue && !timestamps.has(timeKey(position)),
+  );
   const largest = unknown.sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, MAX_LOOKUPS);
   const lookups = [...groupBy(largest, (position) => Number(leaders.get(keyOf(position))))].map(
     async ([leader, led]) => {
@@ -260,7 +285,8 @@ export async function measureLag(cluster, positions) {
   await Promise.all(lookups);
   for (const position of positions) {
     const written = timestamps.get(timeKey(position));
-    if (position.lag === 0) position.seconds = 0;
+    if (position.share?.queue) position.seconds = position.share.queue.lateMs / 1000;
+    else if (position.lag === 0) position.seconds = 0;
     else if (position.lag && written !== undefined)
       position.seconds = Math.max(0, (Date.now() + clockOffset - written) / 1000);
   }
@@ -268,12 +294,15 @@ export async function measureLag(cluster, positions) {
 
 /**
  * The total lag in records and the largest in seconds; undefined if no partition's is known. They leave out the
- * `offline` partitions.
+ * `offline` partitions, and the `uncommitted` ones, which hold `retained` records and have no offset.
  * @param {Position[]} positions
  */
 export function totalLag(positions = []) {
   const known = (/** @type {"lag" | "seconds"} */ name) => positions.flatMap((position) => position[name] ?? []);
+  const uncommitted = positions.filter(({ committed, retained }) => committed === undefined && retained);
   return {
+    uncommitted: uncommitted.length,
+    retained: sum(uncommitted.map(({ retained }) => retained ?? 0)),
     offline: positions.filter(({ isOffline }) => isOffline).length,
     records: known("lag").length ? known("lag").reduce((a, b) => a + b) : undefined,
     seconds: known("seconds").length ? known("seconds").reduce((a, b) => Math.max(a, b)) : undefined,

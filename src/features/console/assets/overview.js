@@ -9,14 +9,20 @@ import { atLeast, bytes, count, duration, plural, sum } from "./format.js";
 import { clusterNotices, loadReports, NodeReport, nodeNotices } from "./health.js";
 import { settingsTable } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, meter, section, stat } from "./widgets.js";
+import { brokerHistory } from "./history.js";
+import { address, badge, meter, section, stat } from "./widgets.js";
 
 /** @typedef {import("./health.js").Broker} Broker */
 /** @typedef {import("./page.js").Page} Page */
 /** @typedef {ReturnType<NodeReport["directories"]>[number]} Directory */
 
 /** @param {Broker} broker */
-function brokerState({ report, fenced, stopping }) {
+function brokerState({ report, fenced, stopping, decommissioned }) {
+  if (decommissioned) {
+    const replicas = sum(["ottla_leaders", "ottla_followers"].map((name) => report?.value(name) ?? Number.NaN));
+    if (!report && fenced) return badge("warn", "Decommissioned, down");
+    return replicas === 0 ? badge("plain", "Decommissioned") : badge("warn", "Decommissioning");
+  }
   if (!report) return fenced ? badge("bad", "Down") : badge("warn", "Unknown");
   if (stopping) return badge("warn", "Stopping");
   return report.isReady ? badge("good", "Ready") : badge("warn", "Not ready");
@@ -47,7 +53,11 @@ function brokerTable() {
       ],
     },
     { title: "State", cell: brokerState },
-    { title: "Listeners", kind: "wide mono name", cell: ({ endpoints }) => endpoints.map((one) => h("div", {}, one)) },
+    {
+      title: "Listeners",
+      kind: "wide mono",
+      cell: ({ endpoints }) => endpoints.map((one) => h("div", {}, address(one))),
+    },
     numbers("Leaders", metric("ottla_leaders")),
     numbers("Data", metric("ottla_log_directory_used_bytes"), bytes, "wide"),
     { title: "Disk", kind: "wide nowrap", cell: ({ report }) => diskUse(report?.directories() ?? []) },
@@ -104,6 +114,7 @@ export function overviewPage(page) {
     health,
     stats,
     traffic,
+    h("div", "actions", link("The last 24 hours", "history"), link("The busiest clients", "clients")),
     section("Brokers", brokers.element),
     quorumSection,
     balancer.element,
@@ -187,6 +198,7 @@ export function brokerPage(page, id) {
     stats,
     traffic,
     section("Log directories", directories.element),
+    section("History", brokerHistory(page, node)),
     section("Settings", settings),
   );
   settings.append(settingsTable(page, { resourceType: 4, resourceName: id }, node));

@@ -29,6 +29,37 @@ function transactionBadge({ transaction }) {
   return transaction === "aborted" ? badge("bad", "Aborted") : transaction === "open" && badge("warn", "Open");
 }
 
+/**
+ * What its headers say if the record is a dead letter. It has no key or value, unless its group copies them.
+ * @param {KafkaRecord} record
+ */
+function deadLetterOf({ headers }) {
+  const texts = new Map(
+    headers.map(([name, value]) => [name && decode(name, "text").text, value && decode(value, "text").text]),
+  );
+  const [topic, partition, offset, group, cause] = ["topic", "partition", "offset", "group", "message"].map(
+    (name) => texts.get(`__dlq.errors.${name}`) ?? "",
+  );
+  return topic && offset
+    ? { topic, partition, offset, group, cause, place: `${topic}-${partition} @ ${offset}` }
+    : undefined;
+}
+
+/** @param {KafkaRecord} record */
+function deadLetterNotice(record) {
+  const letter = deadLetterOf(record);
+  if (!letter) return undefined;
+  const { topic, partition, offset, group, cause, place } = letter;
+  return notice(
+    "warn",
+    `Dead letter: ${cause}`,
+    "Group ",
+    link(group, "groups", group),
+    " gave up ",
+    link(place, "topics", topic, "records", partition, offset),
+  );
+}
+
 /** @param {import("./format.js").Decoded} decoded */
 function schemaNote({ error, id, subject, version }) {
   if (error) return notice("warn", "Cannot decode this with its schema", error);
@@ -75,6 +106,7 @@ function recordDetails(topic, record, keyFormat) {
   const headers = record.headers.map((header) => header.map((part) => preview(part, undefined, Infinity)));
   const omitted = record.headerCount > record.headers.length ? `, first ${record.headers.length}` : "";
   return [
+    deadLetterNotice(record),
     definitions([
       ["Timestamp", time(record.timestamp)],
       ["Compression", CODECS[record.codec]],
@@ -125,14 +157,22 @@ export function openRecord(topic, place, keyFormat) {
  * @param {() => void} click
  */
 export function recordRow(record, keyFormat, click) {
+  const letter = deadLetterOf(record);
+  const lacksCopy = letter && !record.key && !record.value;
   return h(
     "button",
     { type: "button", class: "record", click },
     h("span", "time", time(record.timestamp)),
     h("span", "partition", record.partition),
     h("span", "offset", record.offset),
-    h("span", "key mono", preview(record.key, keyFormat)),
-    h("span", "value mono", transactionBadge(record), preview(record.value)),
+    h("span", "key mono", lacksCopy ? "Dead letter" : preview(record.key, keyFormat)),
+    h(
+      "span",
+      "value mono",
+      transactionBadge(record),
+      letter && badge("warn", letter.cause),
+      lacksCopy ? letter.place : preview(record.value),
+    ),
     h("span", "headers muted", record.headerCount || ""),
   );
 }

@@ -3,7 +3,7 @@
 
 import { Cluster } from "./api.js";
 import { h, route, show } from "./dom.js";
-import { count, plural, time, timeInSeconds } from "./format.js";
+import { count, decode, plural, time, timeInSeconds } from "./format.js";
 import { parseFilter, parseInteger, parseTime } from "./input.js";
 import { attempt } from "./page.js";
 import { openRecord, recordRow } from "./record.js";
@@ -243,6 +243,10 @@ class RecordBrowser {
       failures.map((failure) => failure.cloneNode(true)),
       errors,
     );
+    const keyLengths = shown
+      .map(({ key }) => (key ? decode(key, this.keys.value) : { text: "", kind: "" }))
+      .map(({ text, kind }) => text.length + (kind ? kind.length + 4 : 0));
+    this.element.style.setProperty("--key-length", String(Math.max(12, ...keyLengths)));
     const nothing = failures.length ? "" : scan.isSearch ? "No record matches." : "There are no records here.";
     show(
       this.rows,

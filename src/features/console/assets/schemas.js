@@ -4,8 +4,9 @@
 import { call } from "./api.js";
 import { h, link, route, show } from "./dom.js";
 import { SCHEMA_TYPES } from "./format.js";
+import { InputError } from "./input.js";
 import { Table, texts } from "./table.js";
-import { button, definitions, field, form, notice, openDialog, section, select, stat } from "./widgets.js";
+import { button, definitions, field, form, notice, openChange, openDialog, section, select, stat } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -85,6 +86,25 @@ function openCheck(subject, { version, text }) {
 }
 
 /**
+ * @param {string} subject
+ * @param {Message} shown the version that the user edits; the new one gets its type and references
+ */
+function openRegister(subject, { version, text }) {
+  const editor = h("textarea", { rows: 14, spellcheck: "false" });
+  editor.value = text;
+  openChange("New version", field("New schema", editor), async () => {
+    const change = { subject, old: String(version), draft: editor.value };
+    if (change.draft === text) throw new InputError("Nothing has changed.");
+    const found = await call("SchemaDifference", change);
+    if (!found.isAccepted) throw new InputError(`The subject would reject this schema. ${found.reasons.join(" ")}`);
+    const apply = async () => {
+      location.hash = route("schemas", subject, (await call("RegisterSchema", change)).version);
+    };
+    return { verb: "Register", preview: section(`Changes from version ${version}`, differenceView(found)), apply };
+  });
+}
+
+/**
  * @param {string} label
  * @param {number[]} versions
  * @param {number | undefined} chosen
@@ -132,6 +152,7 @@ export function subjectPage(page, subject, version = "latest", base = undefined)
         versionChoice("Show", shown.versions, shown.version, (one) => route("schemas", subject, one)),
         versionChoice("Compare with", earlier, old, (one) => route("schemas", subject, shown.version, one)),
         button("Check a change", () => openCheck(subject, shown)),
+        page.session.mayWrite && button("New version", () => openRegister(subject, shown), "primary"),
       ),
       changes,
       references.length > 0 && section("References", definitions(references)),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The settings of brokers and topics.
+// The settings of brokers, topics and groups.
 
 import { call, checked } from "./api.js";
 import { h, route } from "./dom.js";
@@ -11,7 +11,17 @@ import { badge, checkbox, field, openForm } from "./widgets.js";
 /** @typedef {import("./page.js").Page} Page */
 
 const DEFAULT_SOURCE = 5;
-const SOURCES = ["Unknown", "Topic", "This broker", "All brokers", "File", "Default"];
+const SOURCES = [
+  "Unknown",
+  "Topic",
+  "This broker",
+  "All brokers",
+  "File",
+  "Default",
+  "Logger",
+  "Subscription",
+  "Group",
+];
 
 /** @param {Message} setting */
 export function settingValue({ name, value, isSensitive }) {
@@ -52,8 +62,9 @@ function editSetting(resource, setting, node, done) {
  * @param {Page} page
  * @param {{resourceType: number, resourceName: string}} resource
  * @param {number} [node]
+ * @param {RegExp} names only these
  */
-export function settingsTable(page, resource, node) {
+export function settingsTable(page, resource, node, names = /./) {
   const changed = checkbox("Only changed", () => refresh());
   /** @type {import("./table.js").Column<Message>[]} */
   const columns = [
@@ -98,7 +109,9 @@ export function settingsTable(page, resource, node) {
     const settings = checked((await call("DescribeConfigs", request, node)).results[0]).configs;
     const isDefault = (/** @type {Message} */ setting) => Number(setting.configSource === DEFAULT_SOURCE);
     settings.sort((a, b) => isDefault(a) - isDefault(b) || a.name.localeCompare(b.name));
-    table.update(settings.filter((setting) => !changed.input.checked || !isDefault(setting)));
+    table.update(
+      settings.filter((setting) => names.test(setting.name) && (!changed.input.checked || !isDefault(setting))),
+    );
   }, 30_000);
   return table.element;
 }

@@ -6,13 +6,26 @@ import { addHistories, chart, trafficCards } from "./charts.js";
 import { h, link, route, show } from "./dom.js";
 import { atLeast, byteRate, bytes, count, plural, recordRate, sum } from "./format.js";
 import { groupTable } from "./groups.js";
-import { InputError, parsePairs } from "./input.js";
+import { clientTable } from "./clients.js";
+import { topicHistory } from "./history.js";
+import { InputError, parseInteger, parsePairs } from "./input.js";
 import { deleteRecords } from "./offsets.js";
 import { produceRecord } from "./produce.js";
 import { recordBrowser } from "./records.js";
 import { settingsTable, settingValue } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, button, checkbox, definitions, deleteButton, field, openChange, stat, tabs } from "./widgets.js";
+import {
+  badge,
+  button,
+  checkbox,
+  definitions,
+  deleteButton,
+  field,
+  notice,
+  openChange,
+  stat,
+  tabs,
+} from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./page.js").Page} Page */
@@ -153,7 +166,9 @@ export function topicsPage(page, onlyProblems) {
   const summary = h("span", "muted");
   page.render(
     "Topics",
-    { actions: [summary, page.session.mayWrite && button("New topic", createTopic, "primary")] },
+    {
+      actions: [summary, link("Trash", "trash"), page.session.mayWrite && button("New topic", createTopic, "primary")],
+    },
     table.element,
   );
   const refreshCharts = page.poll(async (cluster) => {
@@ -228,6 +243,37 @@ function replicaBadges({ replicas, isr, leader, logEnds, adding, removing }) {
   });
 }
 
+/**
+ * @param {string} name
+ * @param {() => void} done
+ */
+function addPartitions(name, done) {
+  const input = h("input", { required: true, inputmode: "numeric" });
+  openChange("Add partitions", field("New total", input), async () => {
+    const present = checked((await call("Metadata", { topics: [{ name }] })).topics[0]).partitions.length;
+    const total = parseInteger(input.value, "The new total", present + 1);
+    const preview = [
+      definitions([
+        ["Topic", name],
+        ["Partitions", `${count(present)} → ${count(total)}`],
+      ]),
+      notice(
+        "warn",
+        "This cannot be undone",
+        "Most keys go to another partition from now on, so their new records can be read before their old ones.",
+      ),
+    ];
+    const apply = async () => {
+      checked(
+        (await call("CreatePartitions", { topics: [{ name, count: total, assignments: null }], timeoutMs: 10_000 }))
+          .results[0],
+      );
+      done();
+    };
+    return { verb: `Add ${plural(total - present, "partition")}`, preview, apply };
+  });
+}
+
 function partitionTable() {
   /** @type {import("./table.js").Column<Partition>[]} */
   const columns = [
@@ -260,6 +306,7 @@ export function topicPage(page, topic, tab = "records", ...place) {
   };
   const actions = page.session.mayWrite && [
     button("Produce record", () => produceRecord(topic), "primary"),
+    button("Add partitions", () => addPartitions(topic, refresh)),
     button("Delete records", () => deleteRecords(topic, () => dispatchEvent(new Event("hashchange")))),
     deleteButton("topic", topic, "All its records are lost once it leaves the trash, which may be at once.", remove),
   ];
@@ -270,9 +317,11 @@ export function topicPage(page, topic, tab = "records", ...place) {
     records: () => recordBrowser(page, topic, place),
     partitions: () => partitions.element,
     consumers: () => groupTable(page, topic),
+    clients: () => clientTable(page, topic),
+    history: () => topicHistory(page, topic),
     settings: () => settingsTable(page, { resourceType: 2, resourceName: topic }),
   };
-  const menu = tabs(["topics", topic], ["Records", "Partitions", "Consumers", "Settings"], tab);
+  const menu = tabs(["topics", topic], ["Records", "Partitions", "Consumers", "Clients", "History", "Settings"], tab);
   page.render(
     topic,
     { parent: ["Topics", "topics"], actions },
@@ -280,7 +329,7 @@ export function topicPage(page, topic, tab = "records", ...place) {
     menu,
     Object.hasOwn(contents, tab) && contents[tab](),
   );
-  page.poll(async (cluster) => {
+  const refresh = page.poll(async (cluster) => {
     const [rows, histories] = await Promise.all([loadPartitions(cluster, topic), loadHistories(cluster, [topic])]);
     const offline = rows.filter(({ end }) => end === undefined).length;
     const shape = [

@@ -8,6 +8,9 @@ import { h, route, show, svg } from "./dom.js";
 
 const ICONS = {
   overview: "M3 12h4l3-8 4 16 3-8h4",
+  history: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M12 7v5l3 2",
+  clients: "M4 5h16v11H4zM9 20h6M12 16v4",
+  users: "M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 21c0-8 16-8 16 0",
   topics: "M12 3 3 8l9 5 9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
   schemas: "M9 4C4 4 9 12 4 12c5 0 0 8 5 8M15 4c5 0 0 8 5 8-5 0 0 8-5 8",
   groups: "M9 4a3.500 3.500 0 1 0 0 7 3.500 3.500 0 0 0 0-7M2 20c0-8 14-8 14 0M16 4c4 1 4 6 0 7M19 15c2 1 3 3 3 5",
@@ -69,6 +72,24 @@ export function section(title, content) {
  */
 export function button(label, action, kind = "") {
   return h("button", { type: "button", class: kind, click: action }, label);
+}
+
+/**
+ * A button in a table. Its label keeps a refresh from reusing the button of another row.
+ * @param {string} verb
+ * @param {string} subject
+ * @param {() => unknown} click
+ */
+export function rowButton(verb, subject, click) {
+  return h("button", { type: "button", "aria-label": `${verb}: ${subject}`, click }, verb);
+}
+
+/**
+ * A listener or an address. It may wrap behind the listener's name and the dots of a host name, but not inside a number.
+ * @param {string} text
+ */
+export function address(text) {
+  return text.split(/(?<=\/\/|[a-z]\d*\.)/i).flatMap((part) => [h("span", "nowrap", part), h("wbr")]);
 }
 
 /**

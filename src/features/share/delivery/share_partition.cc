@@ -284,6 +284,8 @@ void SharePartition::report(std::vector<broker::ShareDelivery>& deliveries) cons
     deliveries.back().waiting_delay = queue_->count(QueueWindow::Place::delay);
     deliveries.back().waiting_key = queue_->count(QueueWindow::Place::key);
     deliveries.back().late_seconds = late_seconds();
+    deliveries.back().read_end = queue_->index_end();
+    deliveries.back().ready = queue_->count(QueueWindow::Place::ready);
 }
 
 int64_t SharePartition::late_seconds() const {

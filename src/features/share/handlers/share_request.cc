@@ -9,7 +9,6 @@
 #include "server/charge.h"
 #include "server/client_quotas.h"
 #include "server/connection_memory.h"
-#include "server/request_counters.h"
 
 namespace ottla::share {
 
@@ -175,10 +174,9 @@ size_t ShareRequest::finish_fetch() {
             one.records = Chain();
             one.taken.ranges.clear();
         }
-        server::TrafficCounts& counts = context_.frontend().counters().traffic(key);
-        counts.bytes_out += one.records.size();
-        for (const AcquiredRange& range : one.taken.ranges)
-            counts.records_out += static_cast<uint64_t>(range.end - range.first);
+        int64_t records = 0;
+        for (const AcquiredRange& range : one.taken.ranges) records += range.end - range.first;
+        context_.count_consumed(key, one.records.size(), static_cast<uint64_t>(records));
         bytes += one.records.size();
     }
     return bytes;

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// The clients of a cluster, as its brokers report them in tagged fields of DescribeCluster. A broker adds up its
+// shards, and the command and the console add up the brokers, by the same rules.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/client.h"
+#include "protocol/describe_cluster.h"
+
+namespace ottla::client {
+
+using ListedClient = protocol::DescribeClusterResponse::OttlaClient;
+
+inline constexpr int32_t kMaxListedClients = 5000;
+inline constexpr size_t kMaxListedTopics = 20;
+
+/// Adds up the rows of each client, and sorts them: by bytes per second, and then by requests.
+std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows);
+
+struct ClientList {
+    std::vector<ListedClient> clients;
+    /// Why it is incomplete, a sentence each.
+    std::vector<std::string> gaps;
+};
+
+/// The `limit` busiest; unless `topic` is empty, only those that write or read it.
+Task<Result<ClientList>> list_clients(Client& client,
+                                      std::string topic,
+                                      int32_t limit,
+                                      Instant deadline);
+
+}  // namespace ottla::client

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// The deleted topics that the brokers still have, and the dialog that brings one back.
+
+import { call } from "./api.js";
+import { h, link, show } from "./dom.js";
+import { bytes, capitalized, count, timeInSeconds } from "./format.js";
+import { numbers, Table, texts } from "./table.js";
+import { badge, definitions, field, notice, openChange, rowButton } from "./widgets.js";
+
+/** @typedef {import("./api.js").Message} Message */
+
+/**
+ * @param {Message} topic
+ * @param {(name: string, warning: string) => void} done
+ */
+function undelete({ id, name: oldName, partitions, since }, done) {
+  const input = h("input", { required: true, maxlength: 249, value: oldName });
+  openChange(`Undelete ${oldName}`, field("Name", input), async () => {
+    const name = input.value;
+    const preview = [
+      definitions([
+        ["Name", name],
+        ["Deleted", timeInSeconds(since)],
+        ["Partitions", count(partitions)],
+      ]),
+      h(
+        "p",
+        "muted",
+        "Its records and settings come back, but not the offsets of its groups. Transactions that were open in it are aborted.",
+      ),
+    ];
+    return { verb: "Undelete", preview, apply: async () => done(name, (await call("Undelete", { id, name })).warning) };
+  });
+}
+
+/** @param {Message} topic */
+function trashState({ state, isComplete }) {
+  if (state === "purging") return badge("plain", "Purging");
+  if (state === "deleted" && isComplete) return badge("good", "Complete");
+  return [
+    badge("warn", state === "deleted" ? "Incomplete" : "Unexplained"),
+    h("div", "muted help", "Use ottla topic undelete."),
+  ];
+}
+
+/** @param {import("./page.js").Page} page */
+export function trashPage(page) {
+  const [outcome, notes] = [h("div", "stack"), h("div", "stack")];
+  /** @type {Parameters<typeof undelete>[1]} */
+  const done = (name, warning) => {
+    show(outcome, notice(warning ? "warn" : "good", "The topic is back", link(name, "topics", name), ` ${warning}`));
+    refresh();
+  };
+  /** @type {import("./table.js").Column<Message>[]} */
+  const columns = [
+    texts("Topic", ({ name }) => name, "name strong"),
+    { title: "State", cell: trashState },
+    numbers("Deleted", ({ since }) => since, timeInSeconds, "wide"),
+    numbers("Expires", ({ expires }) => expires, timeInSeconds, "wide"),
+    numbers("Partitions", ({ partitions }) => partitions, count, "wide"),
+    numbers("On disks", ({ size }) => size, bytes, "wide"),
+  ];
+  const action = (/** @type {Message} */ topic) =>
+    topic.state === "deleted" &&
+    topic.isComplete &&
+    rowButton("Undelete", `${topic.name} ${topic.id}`, () => undelete(topic, done));
+  if (page.session.mayWrite) columns.push({ title: "", kind: "number", cell: action });
+  const table = new Table(columns, { empty: "The trash is empty.", filter: ["Filter topics", ({ name }) => name] });
+  page.render("Trash", { parent: ["Topics", "topics"] }, outcome, notes, table.element);
+  const refresh = page.poll(async () => {
+    const { topics, gaps } = await call("Trash");
+    table.update(topics);
+    show(notes, gaps.length > 0 && notice("warn", "Part of the trash is unknown", capitalized(gaps.join("; "))));
+  });
+}

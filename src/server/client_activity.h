@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// ClientActivity: who sends requests to one shard, and what they cause. A client is a principal, a client id, an address and a
+// software version; its connections count together.
+//
+// Bounds: two tables of fixed size, for clients and for their topics. A newcomer replaces the least busy of eight entries,
+// so any number of idle or short-lived clients cannot push a busy one out. Known clients cause no allocation.
+// pure
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "ottla/types.h"
+
+namespace ottla::server {
+
+/// Totals, and their rates over the last one to two windows.
+template <size_t Count>
+class RecentCounts {
+public:
+    static constexpr Duration kWindow = std::chrono::seconds(10);
+
+    explicit RecentCounts(Instant now = {}) : first_at_(now), last_at_(now), window_start_(now) {}
+
+    void add(size_t which, uint64_t amount, Instant now) {
+        if (now - window_start_ >= kWindow) {
+            const int64_t windows = (now - window_start_) / kWindow;
+            before_previous_ = windows == 1 ? before_window_ : totals_;
+            before_window_ = totals_;
+            window_start_ = window_start_ + (windows * kWindow);
+        }
+        totals_[which] += amount;
+        last_at_ = now;
+    }
+    [[nodiscard]] uint64_t total(size_t which) const { return totals_[which]; }
+    [[nodiscard]] uint64_t recent(size_t which, Instant now) const {
+        const Duration age = now - window_start_;
+        if (age >= 2 * kWindow) return 0;
+        return totals_[which] - (age >= kWindow ? before_window_ : before_previous_)[which];
+    }
+    [[nodiscard]] double per_second(size_t which, Instant now) const {
+        const Duration span = std::clamp<Duration>(now - first_at_, std::chrono::seconds(1),
+                                                   kWindow + ((now - window_start_) % kWindow));
+        return static_cast<double>(recent(which, now)) /
+               std::chrono::duration<double>(span).count();
+    }
+    [[nodiscard]] Instant first_at() const { return first_at_; }
+    [[nodiscard]] Instant last_at() const { return last_at_; }
+
+private:
+    Instant first_at_;
+    Instant last_at_;
+    Instant window_start_;
+    std::array<uint64_t, Count> totals_{};
+    std::array<uint64_t, Count> before_window_{};
+    std::array<uint64_t, Count> before_previous_{};
+};
+
+struct ClientName {
+    std::string_view principal;
+    std::string_view client_id;
+    std::string_view host;
+    std::string_view software_name;
+    std::string_view software_version;
+};
+
+class ClientActivity {
+public:
+    // What is counted. Topics have the first two, which are bytes.
+    static constexpr size_t kProduced = 0;
+    static constexpr size_t kConsumed = 1;
+    static constexpr size_t kRequests = 2;
+    static constexpr size_t kErrors = 3;
+    static constexpr size_t kThrottleMs = 4;
+
+    static constexpr size_t kMaxClients = 2048;
+    static constexpr size_t kMaxTopicUses = 8192;
+    static constexpr size_t kMaxNameBytes = 256;
+    /// An entry that has been idle for longer is not listed.
+    static constexpr Duration kRetention = std::chrono::minutes(15);
+
+    struct Client {
+        uint64_t key = 0;
+        RecentCounts<kThrottleMs + 1> counts;
+        std::string principal;
+        std::string client_id;
+        bool is_cut = false;
+        std::string host;
+        std::string software;
+        int16_t last_error = 0;
+
+        [[nodiscard]] uint64_t weight(Instant now) const;
+    };
+    struct TopicUse {
+        uint64_t client = 0;
+        Uuid topic;
+        RecentCounts<kConsumed + 1> counts;
+
+        [[nodiscard]] uint64_t weight(Instant now) const;
+    };
+
+    /// Of all but the client id, which can differ between the requests of a connection. Never 0.
+    static uint64_t hash_connection(const ClientName& name);
+    /// Returns the client's key, which is the same on all shards and never 0.
+    uint64_t count_request(uint64_t connection_hash, const ClientName& name, Instant now);
+    // These do nothing if the key is 0, or the client was replaced meanwhile.
+    void count_bytes(uint64_t key, size_t which, const Uuid& topic, uint64_t bytes, Instant now);
+    void count_errors(uint64_t key, uint64_t count, int16_t last, Instant now);
+    void count_throttling(uint64_t key, Duration time, Instant now);
+
+    /// By position, below the maximum. Null if there is none.
+    [[nodiscard]] const Client* client(size_t position) const {
+        return clients_.entries[position].get();
+    }
+    [[nodiscard]] const TopicUse* topic_use(size_t position) const {
+        return topics_.entries[position].get();
+    }
+    /// Whether an entry is gone that would still be listed.
+    [[nodiscard]] bool has_evicted(Instant now) const {
+        return now < std::max(clients_.incomplete_until, topics_.incomplete_until);
+    }
+
+private:
+    template <class Entry, size_t Size>
+    struct Table {
+        static constexpr size_t kWays = 8;
+
+        Entry* find(uint64_t key);
+        Entry& replace(uint64_t key, Instant now);
+
+        std::array<uint64_t, Size> keys{};
+        std::array<std::unique_ptr<Entry>, Size> entries;
+        Instant incomplete_until;
+    };
+
+    Table<Client, kMaxClients> clients_;
+    Table<TopicUse, kMaxTopicUses> topics_;
+};
+
+}  // namespace ottla::server

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// The bounded tables behind the console's history, the list of clients and the lag of queues.
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <memory>
+#include <string>
+
+#include "features/console/history/time_series.h"
+#include "features/observability/due_times.h"
+#include "server/client_activity.h"
+
+namespace ottla {
+namespace {
+
+namespace history = console::history;
+using std::chrono::milliseconds;
+
+TEST(TimeSeries, KeepsADayWithItsPeaksAndGaps) {
+    constexpr int64_t kEnd = 3 * history::kDayMs;
+    history::TimeSeries peaks;
+    history::TimeSeries means;
+    for (int64_t time = 0; time < kEnd; time += history::kFineStepMs) {
+        const float value = time % history::kCoarseStepMs == 0 ? 12 : 0;
+        peaks.add(WallTime{time}, value, history::Summary::peak);
+        means.add(WallTime{time}, value, history::Summary::mean);
+    }
+    EXPECT_EQ(peaks.at(WallTime{kEnd - history::kDayMs}, history::kCoarseStepMs), 12);
+    EXPECT_FLOAT_EQ(means.at(WallTime{kEnd - history::kDayMs}, history::kCoarseStepMs), 1);
+    EXPECT_TRUE(std::isnan(peaks.at(WallTime{kEnd - history::kDayMs - 1}, history::kCoarseStepMs)));
+    peaks.add(WallTime{kEnd + history::kHourMs}, 5, history::Summary::peak);
+    EXPECT_TRUE(std::isnan(peaks.at(WallTime{kEnd}, history::kCoarseStepMs))) << "a pause";
+    peaks.add(WallTime{kEnd}, 7, history::Summary::peak);
+    EXPECT_EQ(peaks.at(WallTime{kEnd}, history::kFineStepMs), 7) << "the clock was set back";
+}
+
+TEST(TopSeries, KeepsTheHighestOf20000NamesAndAdmitsANewLeader) {
+    history::TopSeries top(250, history::Summary::mean, 0);
+    history::TopSeries::Sample sample;
+    for (int i = 0; i < 20'000; ++i) sample[std::to_string(i)] = {static_cast<float>(i)};
+    top.add(WallTime{0}, sample);
+    sample["1"] = {1e6};
+    sample["2"] = {21'000};
+    top.add(WallTime{history::kFineStepMs}, sample);
+    EXPECT_EQ(top.names().size(), 250U);
+    EXPECT_EQ(top.names().front(), "1");
+    EXPECT_EQ(top.names().back(), "19751");
+    EXPECT_EQ(top.find("2"), nullptr) << "a near tie would cost a history";
+}
+
+TEST(DueTimes, CallsNoRecordDueOrLateThatIsNot) {
+    admin::DueTimes times;
+    constexpr int64_t kRecords = 86'400;
+    for (int64_t i = 0; i < kRecords; ++i)
+        times.add(Offset{i + 1}, WallTime{(i * 7919 % kRecords * 1000) + 1});
+    const WallTime now{40'000'000};
+    const int64_t hidden = times.not_due(now) - (kRecords - 40'000);
+    EXPECT_TRUE(0 <= hidden && hidden <= 128) << hidden;
+    EXPECT_EQ(times.lateness(-hidden, now), 0);
+    const int64_t late = times.lateness(5000 - hidden, now);
+    EXPECT_TRUE(4'872'000 <= late && late <= 5'000'000) << late;
+    times.set_start(Offset{kRecords});
+    EXPECT_EQ(times.not_due(now), 0);
+    times.set_start(Offset{5});
+    EXPECT_EQ(times.end(), Offset{5});
+}
+
+TEST(ClientActivity, ABusyClientOutlasts100000OthersAndItsRateFades) {
+    using server::ClientActivity;
+    const auto activity = std::make_unique<ClientActivity>();
+    Instant now;
+    for (int i = 0; i < 100'000; ++i) {
+        now = now + milliseconds(1);
+        const std::string id = i % 100 == 0 ? "busy" : std::to_string(i);
+        const uint64_t key = activity->count_request(1, {.client_id = id}, now);
+        activity->count_bytes(key, ClientActivity::kProduced, Uuid(), 100, now);
+    }
+    const ClientActivity::Client* busy = nullptr;
+    for (size_t i = 0; i < ClientActivity::kMaxClients; ++i) {
+        if (activity->client(i)->client_id == "busy") busy = activity->client(i);
+    }
+    ASSERT_NE(busy, nullptr);
+    EXPECT_EQ(busy->counts.total(ClientActivity::kRequests), 1000U);
+    EXPECT_NEAR(busy->counts.per_second(ClientActivity::kProduced, now), 1000, 10);
+    EXPECT_EQ(busy->counts.per_second(ClientActivity::kProduced, now + milliseconds(20'000)), 0);
+    EXPECT_TRUE(activity->has_evicted(now));
+    EXPECT_FALSE(activity->has_evicted(now + ClientActivity::kRetention));
+}
+
+}  // namespace
+}  // namespace ottla
