@@ -19,6 +19,8 @@ using namespace std::chrono_literals;
 constexpr int16_t kLastFetchWithNames = 12;
 constexpr int64_t kMinResponseBytes = 16LL * 1024;
 constexpr int32_t kMaxResponseBytes = 16 * 1024 * 1024;
+/// Batches are appended one after another, so each must not wait for a commit of its own.
+constexpr size_t kAdmissionBytes = 1024UZ * 1024;
 constexpr Duration kIdleTimeout = 10s;
 
 template <class Item>
@@ -238,7 +240,11 @@ Task<Status> Fetcher::append(LedPartition& led, const Fetched& fetched, Instant 
     for (size_t next = 0; next < batches.size();) {
         const Buffer& batch = batches[next];
         storage::JournalAdmission& admission = partition->log().admission();
-        if (!admission.try_enter(batch.size())) co_await admission.wait(account_, batch.size());
+        if (admitted_bytes_ < batch.size() && !admission.try_enter(batch.size())) {
+            admitted_bytes_ = std::max(batch.size(), kAdmissionBytes);
+            co_await admission.wait(account_, admitted_bytes_);
+        }
+        admitted_bytes_ -= std::min(admitted_bytes_, batch.size());
         partition = led.find(services_);
         if (partition == nullptr || has_ended_) co_return fail(ErrorCode::not_leader_or_follower);
         const Status stored = partition->append_mirrored(led.epoch, batch.span());

@@ -77,6 +77,7 @@ private:
     int64_t response_bytes_ = 256LL * 1024;
     Instant confirmed_at_ = kLongAgo;
     FairAccount account_;
+    size_t admitted_bytes_ = 0;
     Event changed_;
     bool has_ended_ = false;
 };
