@@ -47,9 +47,10 @@ class DirectWrites(Case):
             self.assertEqual(wire.produce("t", one)[0], 0)
         return sent
 
-    def test_large_batches_are_written_once_and_survive_a_kill(self):
+    def test_batches_of_the_configured_size_are_written_once_and_survive_a_kill(self):
         for uses_io_uring in ("true", "false"):
-            with self.subTest(uses_io_uring), Watched(f"ottla.io.uring.enable={uses_io_uring}") as broker:
+            settings = (f"ottla.io.uring.enable={uses_io_uring}", "ottla.direct.write.min.bytes=49152")
+            with self.subTest(uses_io_uring), Watched(*settings) as broker:
                 sent = self.write_large(broker)
                 if any("does not support direct I/O" in line for line in broker.lines):
                     self.skipTest("the temporary directory has no direct I/O")
