@@ -62,6 +62,8 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     if (direct_min > 0) storage.direct_write_min_bytes = static_cast<size_t>(direct_min);
     storage.follows_device = !settings.is_set(setting::kOttlaDirectWriteMinBytes);
     if (storage.follows_device) storage.direct_write_min_bytes = kMinRunBytes;
+    // With fewer, the commits of the shards seldom meet.
+    storage.shared_commit_min_appends = 2;
     // Each holds a descriptor, and may hold a copy of a piece.
     storage.flush_lanes =
         std::clamp(std::min(storage.open_files / 8, storage.chunk_budget_bytes / kHugePageBytes),

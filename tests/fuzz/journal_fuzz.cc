@@ -61,7 +61,7 @@ void read_shared(std::span<const std::byte> input) {
     const Buffer pieces = Buffer::copy_of(pending(input));
     const size_t size =
         input.size() % 4 == 0 ? pieces.size() : kPendingHeaderBytes + input.size() - kChoices;
-    Chain file(encode_shared_file_header(0));
+    Chain file(encode_shared_file_header(0, kJournalBlockBytes));
     file.append(
         encode_shared_commit({0, 1, std::to_integer<uint64_t>(input[2])}, pieces.slice(0, size)));
     file.append(Buffer::copy_of(input));

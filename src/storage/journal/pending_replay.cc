@@ -13,13 +13,14 @@
 namespace ottla::storage {
 namespace {
 
+/// Unlike an empty file, no failed copy leaves this.
+constexpr std::string_view kAcceptedLoss = "accept-loss";
+
 std::unexpected<Error> shared_file_error(const std::string& directory, std::string_view why) {
-    return fail(
-        ErrorCode::corrupt,
-        fmt::format(
-            "{}: {}: acknowledged records may be missing; restore the directory, or replace this "
-            "file with an empty one to continue without them",
-            join_path(directory, kSharedCommitFile), why));
+    return fail(ErrorCode::corrupt,
+                fmt::format("{0}: {1}: the last acknowledged records may be missing; restore the "
+                            "file, or run `echo {2} > {0}` to continue without them",
+                            join_path(directory, kSharedCommitFile), why, kAcceptedLoss));
 }
 
 std::pair<uint64_t, size_t> end_of(const std::vector<PendingPiece>& pieces) {
@@ -61,7 +62,7 @@ Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
     if (!bytes && bytes.error().code == ErrorCode::not_found)
         co_return shared_file_error(directory, "the file is missing");
     CO_TRY_STATUS(bytes);
-    if (bytes->empty()) co_return std::vector<PendingPiece>();
+    if (bytes->text().starts_with(kAcceptedLoss)) co_return std::vector<PendingPiece>();
     Result<SharedContents> contents = parse_shared_file(*bytes);
     if (!contents) co_return shared_file_error(directory, contents.error().detail);
     // The newest commit may be in the page cache only.

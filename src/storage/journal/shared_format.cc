@@ -16,7 +16,7 @@ namespace {
 
 constexpr uint64_t kSharedMagic = 0x4f54544c41533031;
 constexpr size_t kSharedCrcEnd = 12;
-constexpr size_t kFileHeaderBytes = 20;
+constexpr size_t kFileHeaderBytes = 24;
 
 /// Adds the checksum and the padding to the first `bytes` of `block`.
 Buffer seal_blocks(BlockRef block, size_t bytes) {
@@ -48,10 +48,11 @@ std::map<uint64_t, Buffer> intact_commits(const Buffer& file, uint64_t file_id) 
 
 }  // namespace
 
-Buffer encode_shared_file_header(uint64_t file_id) {
+Buffer encode_shared_file_header(uint64_t file_id, size_t file_bytes) {
     BlockRef block = make_block(kJournalBlockBytes, kJournalBlockBytes);
     store_be(block->data(), kSharedMagic);
     store_be(block->data() + kSharedCrcEnd, file_id);
+    store_be(block->data() + 20, static_cast<uint32_t>(file_bytes));
     return seal_blocks(std::move(block), kFileHeaderBytes);
 }
 
@@ -71,6 +72,9 @@ Buffer encode_shared_commit(const SharedCommitHeader& header, const Chain& piece
 Result<SharedContents> parse_shared_file(const Buffer& file) {
     if (!is_sealed(file.span(), kSharedMagic, kFileHeaderBytes))
         return fail(ErrorCode::corrupt, "its header is corrupt");
+    if (const auto size = load_be<uint32_t>(file.data() + 20); file.size() < size)
+        return fail(ErrorCode::corrupt,
+                    fmt::format("it has only {} of its {} bytes", file.size(), size));
     const auto commits = intact_commits(file, load_be<uint64_t>(file.data() + kSharedCrcEnd));
     SharedContents contents;
     if (commits.empty()) return contents;

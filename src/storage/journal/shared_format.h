@@ -3,8 +3,9 @@
 // come later (docs/adr/0230). After the first block it is a ring of commits, each of whole 4 KiB blocks.
 //
 //   first block   0 magic u64           "OTTLAS01", which ends in the version
-//                 8 crc u32             CRC-32C of the file id
+//                 8 crc u32             CRC-32C of the next two
 //                12 file id u64         random, so that no record in an older commit passes for a commit
+//                20 file bytes u32
 //
 //   commit        0 file id u64
 //                 8 crc u32             CRC-32C from byte 12 to the end of the pieces
@@ -36,7 +37,7 @@ struct SharedCommitHeader {
 };
 
 /// Both give whole blocks in aligned memory.
-Buffer encode_shared_file_header(uint64_t file_id);
+Buffer encode_shared_file_header(uint64_t file_id, size_t file_bytes);
 Buffer encode_shared_commit(const SharedCommitHeader& header, const Chain& pieces);
 
 struct SharedContents {

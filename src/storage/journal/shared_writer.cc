@@ -42,7 +42,7 @@ Task<Status> SharedWriter::create() {
         .write = true, .create = true, .exclusive = true, .direct = true, .lane = IoLane::journal};
     CO_TRY(std::unique_ptr<File> file, co_await ports_.files.open(path_, options));
     CO_TRY_STATUS(co_await file->allocate(0, kJournalBlockBytes + ring_bytes_));
-    const Buffer header = encode_shared_file_header(file_id_);
+    const Buffer header = encode_shared_file_header(file_id_, kJournalBlockBytes + ring_bytes_);
     CO_TRY_STATUS(co_await file->write(0, header));
     for (uint64_t at = 0; at < ring_bytes_; at += kZeroPieceBytes) {
         const Chain piece = zero_blocks(std::min(kZeroPieceBytes, ring_bytes_ - at));

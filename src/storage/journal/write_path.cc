@@ -8,17 +8,17 @@ namespace ottla::storage {
 namespace {
 
 /// In latencies. A journal commit that takes longer would be no slower with direct writes.
-constexpr int kSlowJournalCommit = 4;
+constexpr int kSlowJournalCommit = 3;
 constexpr int kSlowDirectCommit = 8;
-constexpr int kMinPeriod = 32;
+constexpr int kMinPeriod = 64;
 constexpr int kMinHold = 1024;
 constexpr int kMaxHold = 64 * kMinHold;
 /// A volume's burst allowance and the journal's memory can hide a backlog for so long.
 constexpr int kRelapseTime = 4 * kMinHold;
 
-constexpr size_t kMaxSmallCommitBytes = 256UZ * 1024;
+constexpr size_t kMaxSmallCommitBytes = 96UZ * 1024;
 constexpr size_t kLatencySamples = 16;
-constexpr size_t kMinPeriodCommits = 6;
+constexpr size_t kMinPeriodCommits = 8;
 constexpr size_t kMaxLosingPeriods = 4;
 constexpr size_t kPeriodsUntilSmallerRuns = 64;
 constexpr size_t kMaxRunFactor = 32;
@@ -69,14 +69,17 @@ void WritePath::note_commit(const Commit& commit, Instant now) {
 
 void WritePath::decide(Instant now) {
     const double rate = per_second(period_.bytes, now - period_.began);
-    // It takes two slow commits in three to begin a backlog, and one in three to continue it.
-    const bool is_slow = period_.slow_commits * 3 >= period_.commits * (has_backlog_ ? 1 : 2);
+    // With few bytes in flight, only the commits that meet a flush are slow, so their average counts.
+    // One stall of the device is no backlog.
+    const bool is_slow =
+        period_.slow_commits * 5 >= period_.commits &&
+        period_.busy > kSlowJournalCommit * latency_ * static_cast<int64_t>(period_.commits);
     if (is_slow) adapt_min_run();
     if (is_slow && !has_backlog_) {
         hold_ = now < relapse_until_
                     ? std::clamp(4 * hold_, kMinHold * latency_, kMaxHold * latency_)
                     : Duration();
-        min_held_rate_ = rate * 2 / 3;
+        min_held_rate_ = rate * 0.8;
     }
     // What the device has carried once, it carries twice at less than half the rate.
     min_held_rate_ = std::max(min_held_rate_, rate * 0.45);

@@ -139,7 +139,7 @@ TEST(SharedCommits, WaitForEarlierEntriesThatOnlyTheJournalHas) {
 #endif
 }
 
-TEST(SharedCommits, ACorruptOneBeforeTheNewestOrAMissingFileStopsTheStart) {
+TEST(SharedCommits, ACorruptOneBeforeTheNewestOrAShortFileStopsTheStart) {
     Sharing sharing(3);
     sharing.write(1000);
     sharing.crash();
@@ -153,9 +153,16 @@ TEST(SharedCommits, ACorruptOneBeforeTheNewestOrAMissingFileStopsTheStart) {
         EXPECT_TRUE(why.starts_with(Sharing::path()) && why.contains("is corrupt")) << why;
         disk.flip_bit(Sharing::path(), position, 1);
     }
+    for (const uint64_t size :
+         {contents.newest_position, uint64_t{kJournalBlockBytes}, uint64_t{0}}) {
+        const Buffer start = Buffer::copy_of(disk.contents(Sharing::path())->substr(0, size));
+        ASSERT_TRUE(sharing.bench.run(sharing.ports().files.put(Sharing::path(), start)));
+        EXPECT_TRUE(sharing.start_error().contains("records may be missing")) << size;
+    }
     ASSERT_TRUE(sharing.bench.run(sharing.ports().files.unlink(Sharing::path())));
     EXPECT_TRUE(sharing.start_error().contains("the file is missing"));
-    ASSERT_TRUE(sharing.bench.run(sharing.ports().files.put(Sharing::path(), {})));
+    ASSERT_TRUE(sharing.bench.run(
+        sharing.ports().files.put(Sharing::path(), Buffer::copy_of("accept-loss\n"))));
     EXPECT_EQ(sharing.start_error(), "");
 }
 

@@ -130,11 +130,26 @@ TEST(WritePath, ALoadThatFitsOnlyIfItIsWrittenOnceSeldomTriesTheJournal) {
     EXPECT_LT(in_journal, 2s);
 }
 
+TEST(WritePath, CommitsThatKeepMeetingFlushesAreABacklogAndOneStallIsNot) {
+    for (const int slow_every : {4, 1000}) {
+        WritePath path(24'000);
+        Instant now;
+        bool had_backlog = false;
+        for (int i = 1; i < 1500; ++i) {
+            const Duration took = i % slow_every == 0 ? slow_every * 3ms : 1ms;
+            now = now + took;
+            path.note_commit({256'000, 0, took}, now);
+            had_backlog = had_backlog || path.has_backlog(now);
+        }
+        EXPECT_EQ(had_backlog, slow_every == 4);
+    }
+}
+
 TEST(WritePath, ADeviceThatHasBecomeSlowerHasNoBacklog) {
     WritePath path(24'000);
     Instant now;
     path.note_commit({100, 0, 50us}, now);
-    for (int i = 0; i < 50; ++i) {
+    for (int i = 0; i < 150; ++i) {
         const auto commit = path.has_backlog(now) ? WritePath::Commit{64'000, 64'000, 3ms}
                                                   : WritePath::Commit{64'000, 0, 1ms};
         now = now + commit.took;
