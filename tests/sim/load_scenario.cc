@@ -2,8 +2,9 @@
 // The scenario `load`: a few busy topics among many empty ones, on three brokers that grow to six. A power cut interrupts the
 // balancer. Then further consumers come and go, with a period from the seed.
 //
-// Invariants: each broker ends within 15 % of the mean traffic. Load that swings moves nothing after its second rise has
-// been balanced. The replication factor stays, and no acknowledged record is lost.
+// Invariants: each broker ends within 15 % of the mean traffic. Once the second rise of a swinging load has been balanced,
+// no partition returns to an earlier place, and none moves at all if each rise fills the balancer's window.
+// The replication factor stays, and no acknowledged record is lost.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -29,6 +30,8 @@ constexpr int32_t kLoadBrokers = 6;
 constexpr size_t kLoadTopics = 48;
 constexpr size_t kBusyTopics = 18;
 constexpr size_t kReadBytes = 16'000;
+/// Nine samples, and the partial ones at both ends.
+constexpr Duration kFullWindow = 12s;
 
 class LoadRun {
 public:
@@ -94,10 +97,12 @@ private:
                 work(half_period);
             }
         };
+        left_.clear();
         run_cycles(2 + (40s / half_period));
-        const uint64_t before = changes_;
+        changes_ = returns_ = 0;
         run_cycles(1 + (40s / half_period));
-        if (changes_ != before)
+        // How much of a shorter rise counts depends on where the samples fall, so its peak may be seen late.
+        if (returns_ > 0 || (changes_ > 0 && half_period >= kFullWindow))
             failure_ = "balancer: load that swings moves partitions back and forth";
     }
 
@@ -126,7 +131,10 @@ private:
         CO_TRY(const auto metadata, co_await connection->call(std::move(all), deadline()));
         for (const auto& topic : metadata.topics) {
             const std::vector<int32_t>& replicas = topic.partitions.at(0).replica_nodes;
-            if (std::exchange(layout_[*topic.name], replicas) != replicas) ++changes_;
+            if (layout_[*topic.name] == replicas) continue;
+            ++changes_;
+            returns_ += left_.count({*topic.name, replicas});
+            left_.emplace(*topic.name, std::exchange(layout_[*topic.name], replicas));
         }
         if (!metadata.topics.empty()) co_return Status();
         protocol::CreateTopicsRequest request;
@@ -165,7 +173,10 @@ private:
     std::map<std::string, Offset> busy_;
     std::set<std::string> surging_;
     std::map<std::string, std::vector<int32_t>> layout_;
+    /// The replicas that topics have had before.
+    std::set<std::pair<std::string, std::vector<int32_t>>> left_;
     uint64_t changes_ = 0;
+    uint64_t returns_ = 0;
     std::string failure_;
 };
 
