@@ -105,7 +105,7 @@ class SystemCalls(Case):
         self.assertLessEqual(calls["total"] - of_asio, 10 if "io_uring_enter" in calls else 14.5, calls)
 
     def test_a_record_from_producer_to_consumer(self):
-        with Watched("ottla.shards=2") as broker:
+        with Watched() as broker:
             calls = self.calls_per_record(broker)
         self.assert_calls(calls)
 
