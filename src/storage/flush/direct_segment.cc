@@ -15,7 +15,7 @@ constexpr int kCloseAfter = 30;
 /// A reservation is made only where the disk could give this many more of them.
 constexpr uint64_t kSpareReservations = 32;
 /// A reservation is this many times what the burst has written so far.
-constexpr uint64_t kReservationFactor = 8;
+constexpr uint64_t kReservationFactor = 4;
 
 /// The start of the run's first block, which has left memory, followed by `bytes`.
 Task<Result<Chain>> with_start_of_block(File& file, FlushRun run, Chain bytes) {

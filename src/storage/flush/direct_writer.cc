@@ -137,10 +137,15 @@ Task<> DirectWriter::watch_idle_logs() {
         if (!goes_on) break;
         std::erase_if(open_logs_, [this](uint64_t instance) {
             LogFiles* const log = logs_.find(instance);
-            if (log == nullptr || !log->direct().is_open()) return true;
-            if (log->direct().needs_maintenance()) flusher_.flush_soon(*log);
-            return false;
+            return log == nullptr || !log->direct().is_open();
         });
+        // One after another, because freeing the blocks of hundreds of logs at once holds up commits.
+        for (const uint64_t instance : std::vector(open_logs_.begin(), open_logs_.end())) {
+            LogFiles* const log = logs_.find(instance);
+            if (log == nullptr || !log->direct().needs_maintenance()) continue;
+            flusher_.flush_soon(*log);
+            (void)co_await directory_.rest(directory_.settings().flush_delay / 50);
+        }
     }
     is_watching_ = false;
 }
