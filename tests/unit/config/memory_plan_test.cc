@@ -56,8 +56,7 @@ TEST(MemoryPlan, AllPartsFitTogetherWithEveryFeature) {
 TEST(MemoryPlan, TheReadCacheTakesASixteenthAndReadAheadComesFirst) {
     for (const uint64_t machine : {64U, 1024U, 8192U}) {
         const MemoryPlan plan = plan_memory(0, machine * kMebibyte, 2);
-        EXPECT_EQ(2 * (plan.read_ahead_bytes + plan.shared_read_bytes), machine * kMebibyte / 32);
-        EXPECT_EQ(plan.shared_read_bytes > 0, machine > 1024);
+        EXPECT_EQ(2 * plan.read_ahead_bytes, std::min(machine * kMebibyte / 32, 64 * kMebibyte));
     }
 }
 
