@@ -25,6 +25,7 @@ IN_FLIGHT = 5
 
 
 def cpu_nanoseconds(node: Broker) -> int:
+    assert node.process is not None
     tasks = pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")
     return sum(int(task.read_text().split()[0]) for task in tasks)
 

@@ -53,7 +53,7 @@ TEST(MemoryPlan, AllPartsFitTogetherWithEveryFeature) {
               sum_of(plan_memory(0, 1024 * kMebibyte, 2)));
 }
 
-TEST(MemoryPlan, TheReadCacheTakesASixteenthAndReadAheadComesFirst) {
+TEST(MemoryPlan, TheReadCacheTakesASixteenthUpToItsMaximum) {
     for (const uint64_t machine : {64U, 1024U, 8192U}) {
         const MemoryPlan plan = plan_memory(0, machine * kMebibyte, 2);
         EXPECT_EQ(2 * plan.read_ahead_bytes, std::min(machine * kMebibyte / 32, 64 * kMebibyte));
