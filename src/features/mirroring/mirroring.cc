@@ -122,8 +122,10 @@ private:
         mirrors_.clear();
         for (const std::string& name : names) {
             Result<Definition> mirror = Definition::of(image, name);
-            if (mirror) mirrors_.emplace(name, *std::move(mirror));
-            if (!mirror)
+            if (mirror) {
+                mirrors_.emplace(name, *std::move(mirror));
+                continue;
+            }
                 services_.log.write(LogLevel::error, fmt::format("mirror {} does not run: {}", name,
                                                                  mirror.error().detail));
         }

@@ -40,8 +40,11 @@ SourceTopic to_source_topic(const protocol::MetadataResponse::MetadataResponseTo
 
 Task<Status> collect_group(Task<Result<SourceGroup>> reading, std::string id, SourceGroups& into) {
     Result<SourceGroup> group = co_await std::move(reading);
-    if (group) into.groups[id] = *std::move(group);
-    if (group || group.error().code == ErrorCode::group_id_not_found) co_return Status();
+    if (group) {
+        into.groups[id] = *std::move(group);
+        co_return Status();
+    }
+    if (group.error().code == ErrorCode::group_id_not_found) co_return Status();
     into.status =
         fail(group.error().code, fmt::format("group {}: {}", in_quotes(id), group.error().detail));
     // Any other error would be the same for the remaining groups of that broker.
