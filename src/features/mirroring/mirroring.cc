@@ -126,8 +126,8 @@ private:
                 mirrors_.emplace(name, *std::move(mirror));
                 continue;
             }
-                services_.log.write(LogLevel::error, fmt::format("mirror {} does not run: {}", name,
-                                                                 mirror.error().detail));
+            services_.log.write(LogLevel::error, fmt::format("mirror {} does not run: {}", name,
+                                                             mirror.error().detail));
         }
         std::erase_if(newest_commits_,
                       [this](const auto& one) { return !mirrors_.contains(one.first); });
