@@ -20,9 +20,10 @@ void describe_copy(PartitionRow& row,
     if (!row.reason.empty() || (status != nullptr && status->is_stopped)) row.state = "stopped";
     if (row.reason.empty())
         row.reason = status != nullptr ? status->reason : "its leader here does not respond";
-    if (row.reason.empty() && entry.contains(key::kMissed))
-        row.reason = fmt::format("missed {} offset(s) below {}, which the source had deleted",
-                                 text_in(entry, key::kMissed), text_in(entry, key::kMissedEnd));
+    if (entry.contains(key::kMissed))
+        row.reason = fmt::format("missed {} offset(s) below {}, which the source had deleted{}{}",
+                                 text_in(entry, key::kMissed), text_in(entry, key::kMissedEnd),
+                                 row.reason.empty() ? "" : "; ", row.reason);
     if (status == nullptr) return;
     if (row.state != "stopped" || row.source_end < 0)
         row.source_end = std::max(row.source_end, status->source_end.value());
