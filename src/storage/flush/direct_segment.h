@@ -57,7 +57,7 @@ public:
     // The caller holds the log's lane.
     /// Opens, trims or closes the segment, as is due. Any error is final.
     Task<Status> maintain();
-    /// While is_ready. It stays open while somebody holds it.
+    /// While is_ready. It stays open while a caller holds it.
     [[nodiscard]] std::shared_ptr<File> file() { return open_->file.use(); }
     /// Writes and syncs `bytes` of `run`.
     Task<Status> write(std::shared_ptr<File> file, FlushRun run, Chain bytes);

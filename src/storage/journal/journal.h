@@ -169,7 +169,7 @@ public:
     /// The instances that have batches in groups which are not durable.
     [[nodiscard]] std::vector<uint64_t> in_doubt() const;
 
-    /// Somebody waits for the groups up to this one, so their commit is not put off.
+    /// A task waits for the groups up to this one, so their commit is not deferred.
     void hurry(uint64_t group) override;
     /// Waits until `group` is durable; an error when the journal died before.
     Task<Status> wait_durable(uint64_t group);

@@ -57,7 +57,7 @@ struct JournalGroup {
     size_t reserve_bytes = 0;
     /// It has records that a follower fetched.
     bool has_replicated = false;
-    /// Somebody may wait for its own commit.
+    /// A task may wait for its own commit.
     bool is_urgent = false;
     /// It has batches of logs with that durability.
     bool has_relaxed = false;
