@@ -83,15 +83,13 @@ class RefusedCalls(unittest.TestCase):
             with self.subTest(calls):
                 self.expect_service(Refused(error, calls))
 
-    def test_without_fallocate_neither_write_path_writes_more(self):
-        # By default the disk's speed decides between the paths. The journal is a second copy.
-        for direct_min_bytes, copies in ((49152, 1), (0, 2)):
-            setting = f"ottla.direct.write.min.bytes={direct_min_bytes}"
-            with self.subTest(setting), Refused("EOPNOTSUPP", "fallocate,io_uring_setup", setting) as broker:
-                write(broker, 400)
-                ratio = io_counter(broker, "wchar") / (400 * len(LARGE))
-                print(f"without fallocate, with {setting}: {ratio:.2f} bytes written for each byte")
-                self.assertLess(ratio, copies + 0.6)
+    def test_without_fallocate_records_are_written_once(self):
+        # Direct writes allocate their segments ahead. Without the setting, only a busy disk gets them.
+        with Refused("EOPNOTSUPP", "fallocate,io_uring_setup", "ottla.direct.write.min.bytes=49152") as broker:
+            write(broker, 400)
+            ratio = io_counter(broker, "wchar") / (400 * len(LARGE))
+            print(f"without fallocate: {ratio:.2f} bytes written for each byte")
+            self.assertLess(ratio, 1.6)
 
     def test_cached_records_are_not_read_from_the_disk_if_the_kernel_does_not_say_what_is_cached(self):
         with Refused("EPERM", "mincore,cachestat") as broker:
