@@ -18,6 +18,10 @@ using coordinator::Turn;
 
 namespace {
 
+/// A clean restart moves a coordinator within this time.
+constexpr Duration kCoordinatorMoveTimeout = std::chrono::seconds(1);
+constexpr Duration kRetryBackoff = std::chrono::milliseconds(20);
+
 template <class Ask>
 Task<Result<TransactionAnswer>> ask_once(TransactionCoordinators& local,
                                          Ask ask,
@@ -95,6 +99,25 @@ Task<TransactionAnswer> ask_until_free(TransactionCoordinators& local, Ask ask) 
     }
 }
 
+Task<TransactionAnswer> call_leader(TransactionCoordinators& local,
+                                    PartitionKey key,
+                                    coordinator::AddAsk request) {
+    const metadata::Partition* const partition =
+        local.metadata().image().topic(key.topic_id)->partition(key.index);
+    if (partition == nullptr || partition->leader == kNoBroker) {
+        co_return refusal(ErrorCode::not_coordinator);
+    }
+    const BrokerId leader = partition->leader;
+    auto calling = leader == local.node().id ? ask_transaction(local, std::move(request))
+                                             : local.peers().ask(leader, std::move(request));
+    co_return co_await std::move(calling);
+}
+
+bool is_coordinator_moving(ErrorCode code) {
+    return code == ErrorCode::not_coordinator || code == ErrorCode::coordinator_not_available ||
+           code == ErrorCode::coordinator_load_in_progress;
+}
+
 }  // namespace
 
 Result<PartitionKey> transaction_place(const TransactionCoordinators& local, std::string_view id) {
@@ -117,18 +140,20 @@ Task<TransactionAnswer> ask_transaction(TransactionCoordinators& local, coordina
     return ask_until_free(local, std::move(ask));
 }
 
+/// The producer could retry instead. But its next batch may be in flight, which would then be out of order, and
+/// librdkafka fails the transaction for that.
 Task<TransactionAnswer> ask_anywhere(TransactionCoordinators& local, coordinator::AddAsk ask) {
-    const Result<PartitionKey> key = transaction_place(local, ask.id);
-    if (!key) co_return refusal(key.error().code);
-    const metadata::Partition* const partition =
-        local.metadata().image().topic(key->topic_id)->partition(key->index);
-    if (partition == nullptr || partition->leader == kNoBroker) {
-        co_return refusal(ErrorCode::not_coordinator);
+    const Instant deadline = local.runtime().now() + kCoordinatorMoveTimeout;
+    while (true) {
+        const Result<PartitionKey> key = transaction_place(local, ask.id);
+        if (!key) co_return refusal(key.error().code);
+        auto calling = call_leader(local, *key, ask);
+        TransactionAnswer result = co_await std::move(calling);
+        if (!is_coordinator_moving(result.error) || local.runtime().now() >= deadline)
+            co_return result;
+        const Status slept = co_await local.runtime().sleep_for(kRetryBackoff);
+        if (!slept) co_return result;
     }
-    const BrokerId leader = partition->leader;
-    auto asking = leader == local.node().id ? ask_transaction(local, std::move(ask))
-                                            : local.peers().ask(leader, std::move(ask));
-    co_return co_await std::move(asking);
 }
 
 }  // namespace ottla::broker

@@ -234,6 +234,28 @@ TEST_F(StaleLeader, OnlyTheLeaderJudgesTheFirstSequenceOfATransaction) {
     EXPECT_EQ(write_second_batch(kLeader), ErrorCode::out_of_order_sequence_number);
 }
 
+TEST_F(StaleLeader, ATransactionalBatchWaitsForACoordinatorThatMoves) {
+    begin({kLeader, kObserver}, "1");
+    create("__transaction_state", {kFollower, kObserver, kLeader}, {{"cleanup.policy", "compact"}});
+    world_.run_for(1s);
+    protocol::InitProducerIdRequest init;
+    init.transactional_id = "payments";
+    init.transaction_timeout_ms = 60'000;
+    const auto producer = ask_node(kFollower, 5, init);
+    ASSERT_EQ(producer.error_code, 0);
+    process(kFollower).kill();
+    Codecs codecs;
+    BatchBuilder builder(codecs, {.transactional = true,
+                                  .producer_id = ProducerId{producer.producer_id},
+                                  .producer_epoch = ProducerEpoch{producer.producer_epoch},
+                                  .base_sequence = 0});
+    builder.append(WallTime{1000}, std::nullopt, as_bytes("first"));
+    auto request = produce_request(12, "t", {}, 0, *builder.finish());
+    request.transactional_id = "payments";
+    EXPECT_EQ(ask_node(kLeader, 12, request).responses.at(0).partition_responses.at(0).error_code,
+              0);
+}
+
 TEST_F(StaleLeader, AShutdownDoesNotWaitForRecordsThatNoFollowerWillFetch) {
     ASSERT_TRUE(settings_.set("controlled.shutdown.enable", "false", Settings::Source::file));
     begin({kLeader, kFollower}, "2", "30000");
