@@ -87,9 +87,12 @@ class RefusedCalls(unittest.TestCase):
         # Direct writes allocate their segments ahead. Without the setting, only a busy disk gets them.
         with Refused("EOPNOTSUPP", "fallocate,io_uring_setup", "ottla.direct.write.min.bytes=49152") as broker:
             write(broker, 400)
-            ratio = io_counter(broker, "wchar") / (400 * len(LARGE))
+            written = io_counter(broker, "wchar")
+            # The journal's files are filled with zeros, and their number depends on the disk's speed.
+            zeros = sum(path.stat().st_size for path in pathlib.Path(broker.data).glob(".ottla-journal-*"))
+            ratio = (written - zeros) / (400 * len(LARGE))
             print(f"without fallocate: {ratio:.2f} bytes written for each byte")
-            self.assertLess(ratio, 1.6)
+            self.assertLess(ratio, 1.5)
 
     def test_cached_records_are_not_read_from_the_disk_if_the_kernel_does_not_say_what_is_cached(self):
         with Refused("EPERM", "mincore,cachestat") as broker:
