@@ -7,6 +7,7 @@ import os
 import struct
 import subprocess
 import tempfile
+import time
 
 MEBIBYTE = 1 << 20
 SHUTDOWN = 0x8004587D  # EXT4_IOC_SHUTDOWN, and the same for XFS
@@ -45,10 +46,18 @@ class Disk:
         _run("mount", "-o", "loop", self.image, self.folder)
 
     def unmount(self):
-        _run("umount", self.folder)
+        unmount(self.folder)
 
     def cut_off(self):
         cut_off(self.folder)
+
+
+def unmount(folder):
+    """The kernel closes the files of a killed process's io_uring only after the process has ended."""
+    deadline = time.monotonic() + 60
+    while (done := subprocess.run(["umount", folder], capture_output=True, text=True)).returncode != 0:
+        assert time.monotonic() < deadline, done.stderr
+        time.sleep(0.05)
 
 
 def cut_off(folder):

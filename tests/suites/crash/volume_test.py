@@ -67,7 +67,8 @@ class OnVolume(unittest.TestCase):
             disks.cut_off(self.volume.path)
             broker.kill()
             work.join()
-            self.volume.unmount()
+            self.volume.limit(volume.UNLIMITED)
+            disks.unmount(self.volume.path)
             self.volume.mount(kind)
             broker.overrides = [f"ottla.shards={shards}", f"ottla.io.uring.enable={'true' if number else 'false'}"]
             broker.start()
