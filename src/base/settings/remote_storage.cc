@@ -10,7 +10,7 @@ namespace {
 
 constexpr Setting kRemoteStorageRows[] = {
     {kFollowerFetchLastTieredOffsetEnable, boolean, "false", "", kDynamic,
-     "An empty replica of a tiered partition starts behind the last uploaded segment, not at its "
+     "An empty replica of a tiered partition starts after the last uploaded segment, not at its "
      "leader's local start."},
     {"log.local.retention.bytes", int64, "-2", "-2..", kDynamic,
      "The default of the topic setting local.retention.bytes."},
