@@ -182,7 +182,7 @@ Task<Status> PointReader::read_metadata(RestorePlan& plan, const remote::Restore
 Task<Status> PointReader::read_partition(RestoredPartition& partition,
                                          const remote::RestorePoint& point) {
     partition.stored = point.find(partition.id());
-    const Status has_head = co_await read_head(partition, point.name.generation);
+    const Status has_head = co_await read_current_head(partition, point.name.generation);
     CO_TRY_STATUS(note_if_damage(partition.damage, has_head));
     if (!partition.stored) co_return Status();
     partition.head = *partition.stored;
@@ -196,6 +196,24 @@ Task<Status> PointReader::read_partition(RestoredPartition& partition,
         CO_TRY_STATUS(note_if_damage(partition.damage, outcome));
     }
     co_return Status();
+}
+
+/// A running broker of version 0.3 may have replaced the head since the store was listed.
+Task<Status> PointReader::read_current_head(RestoredPartition& partition, uint32_t generation) {
+    constexpr int kMaxListings = 5;
+    const std::string folder = remote::backup_folder(partition.name.topic_id, partition.name.index);
+    Status outcome = co_await read_head(partition, generation);
+    int listings = 0;
+    while (!outcome && outcome.error().code == ErrorCode::not_found && listings++ < kMaxListings) {
+        const size_t known = index_.below(folder).size();
+        CO_TRY_STATUS(co_await add_listing(store_, folder, index_));
+        if (index_.below(folder).size() == known) break;
+        outcome = co_await read_head(partition, generation);
+    }
+    if (!outcome || listings == 0) co_return outcome;
+    // The new head may name new segments.
+    const std::string log = remote::keys_of(partition.name, remote::RemoteSegment()).log;
+    co_return co_await add_listing(store_, log.substr(0, log.rfind('/') + 1), index_);
 }
 
 Task<Status> PointReader::read_head(RestoredPartition& partition, uint32_t generation) {

@@ -59,6 +59,7 @@ private:
     Task<Status> read_into(ReadPoint& found, ListedPoint listed);
     Task<Status> read_metadata(RestorePlan& plan, const remote::RestorePoint& point);
     Task<Status> read_partition(RestoredPartition& partition, const remote::RestorePoint& point);
+    Task<Status> read_current_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_segments(RestoredPartition& partition, remote::Extent extent);
     Task<Status> verify_pack(std::vector<remote::Extent> extents);

@@ -38,9 +38,14 @@ std::string StoreIndex::missing_object(const remote::RemotePartition& partition,
 Task<Result<StoreIndex>> list_store(remote::BackupStore& store) {
     StoreIndex index;
     CO_TRY(index.points, co_await store.list_points());
+    CO_TRY_STATUS(co_await add_listing(store, "", index));
+    co_return index;
+}
+
+Task<Status> add_listing(remote::BackupStore& store, std::string prefix, StoreIndex& index) {
     ObjectPage page;
     do {
-        CO_TRY(page, co_await store.list_page("", page.next));
+        CO_TRY(page, co_await store.list_page(prefix, page.next));
         for (const ObjectInfo& object : page.objects) {
             if (object.key.starts_with(".ottla/")) index.backup.emplace(object.key, object.size);
             const auto name = remote::parse_segment_key(object.key);
@@ -54,7 +59,7 @@ Task<Result<StoreIndex>> list_store(remote::BackupStore& store) {
             if (object.key.ends_with(".rsm-manifest")) segment.has_manifest = true;
         }
     } while (!page.next.empty());
-    co_return index;
+    co_return Status();
 }
 
 }  // namespace ottla::app::restore

@@ -37,5 +37,7 @@ struct StoreIndex {
 };
 
 Task<Result<StoreIndex>> list_store(remote::BackupStore& store);
+/// Adds the objects that the folder has now.
+Task<Status> add_listing(remote::BackupStore& store, std::string prefix, StoreIndex& index);
 
 }  // namespace ottla::app::restore

@@ -72,6 +72,9 @@ Task<Result<std::optional<StoreOwner>>> BackupStore::read_owner() {
 }
 
 Task<Result<Buffer>> BackupStore::read(std::string key, ObjectRange range) {
+    if (const auto head = heads_.find(key);
+        head != heads_.end() && range.position + range.max_bytes <= head->second.size())
+        co_return head->second.slice(range.position, range.max_bytes);
     auto call = [&](Instant deadline) { return store_.get(key, range, deadline); };
     co_return co_await with_retries(range.max_bytes, call);
 }
@@ -110,10 +113,15 @@ Task<Result<RestorePointPtr>> BackupStore::read_newest_point(const PointList& li
 }
 
 Task<Result<PartitionBackup>> BackupStore::read_partition_head(ObjectInfo object) {
-    auto decode = [&object](const Buffer& bytes) {
+    Buffer whole;
+    auto decode = [&](const Buffer& bytes) {
+        whole = Buffer::copy_of(bytes.span());
         return decode_partition_head(object.key, bytes);
     };
-    co_return co_await read_verified(object.key, {0, object.size}, decode);
+    CO_TRY(PartitionBackup head, co_await read_verified(object.key, {0, object.size}, decode));
+    if (whole.size() <= free_head_bytes_ && heads_.emplace(object.key, whole).second)
+        free_head_bytes_ -= whole.size();
+    co_return head;
 }
 
 Task<Result<ClusterHead>> BackupStore::read_cluster_head(ObjectInfo object) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +29,7 @@ public:
     Task<Result<BackupReport>> read_report(BackupName name, uint64_t size);
     /// Skips those that are corrupt. Null without any.
     Task<Result<RestorePointPtr>> read_newest_point(const PointList& list);
+    /// Later reads of the object come from memory, because a broker of version 0.3 deletes it with its next backup.
     Task<Result<PartitionBackup>> read_partition_head(ObjectInfo object);
     Task<Result<ClusterHead>> read_cluster_head(ObjectInfo object);
     Task<Result<Buffer>> read_extent(Extent extent);
@@ -45,6 +47,9 @@ private:
     Runtime& runtime_;
     ObjectStore& store_;
     const int attempts_;
+    std::map<std::string, Buffer> heads_;
+    /// Enough for 2,000 of the largest.
+    size_t free_head_bytes_ = 256UZ * 1024 * 1024;
 };
 
 /// The error says that an object is missing or corrupt, and not that the store is unavailable.

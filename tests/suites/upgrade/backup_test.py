@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The backup in the remote store can be restored at each step of a rolling upgrade, and of the way back."""
 
+import concurrent.futures
 import os
 import pathlib
 import tempfile
@@ -72,6 +73,23 @@ class Backup(unittest.TestCase):
         wait_until(lambda: not any((self.store / ".ottla" / name).exists() for name in ("metadata", "partitions")))
         cli(cluster, "config", "alter", "brokers", "--set", "ottla.backup.retention.ms=60000")
         self.rehearse()
+
+    def test_a_dry_run_follows_the_heads_that_a_running_old_broker_replaces(self):
+        node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
+        create(node, "t", INHERITING, 10)
+        create(node, "table", ["cleanup.policy=compact"], 30)
+
+        def write():
+            for topic in ("t", "table"):
+                produce(node, topic, [f"{key}:value" for key in range(200)], "--key-separator", ":")
+
+        write()
+        wait_for_backup(node, "t", "table")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            runs = [pool.submit(restore, node, "--dry-run", check=False) for _ in range(100)]
+            while not runs[-1].done():
+                write()
+        self.assertEqual([run.result().stderr for run in runs if run.result().returncode != 0], [])
 
     def test_an_old_backup_without_a_head_or_a_retention_loses_nothing(self):
         node = self.enterContext(use(Broker(*FAST, self.setting, "log.retention.ms=-1"), OLD))
