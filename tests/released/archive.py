@@ -8,7 +8,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 MAX_BYTES = 200 * 1024
-STORE = "store"
+STORE, SOURCE = "store", "source"
 # The same files give the same bytes. Modification times stay, because .ottla-sums names that of
 # .kafka_cleanshutdown. Sparse format 0.0 is the one that puts no process id into the names.
 TAR_OPTIONS = [
@@ -26,8 +26,8 @@ TAR_OPTIONS = [
 
 
 def pack(directory):
-    """The uncompressed tar of the node-N folders and the remote store. The zeros of journals become holes."""
-    names = sorted(path.name for pattern in ("node-*", STORE) for path in directory.glob(pattern))
+    """The uncompressed tar of the nodes, the remote store and a mirror's source. The zeros of journals become holes."""
+    names = sorted(path.name for pattern in ("node-*", STORE, SOURCE) for path in directory.glob(pattern))
     with tempfile.TemporaryDirectory() as copy:
         subprocess.run(["cp", "-a", "--sparse=always", *names, copy], cwd=directory, check=True)
         return subprocess.check_output(["tar", "-c", *TAR_OPTIONS, *names], cwd=copy)
@@ -61,7 +61,7 @@ def write_list(path, heading, lines):
 
 
 def files_with(directory, pattern, text):
-    return [path for path in directory.glob(pattern) if text in path.read_bytes()]
+    return [path for path in directory.glob(pattern) if path.is_file() and text in path.read_bytes()]
 
 
 def is_only_in_journals(directory, text):

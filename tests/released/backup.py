@@ -1,31 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
 """The backup in the remote store: when it is complete, and the cluster that `ottla restore` builds from it."""
 
+import datetime
 import json
+import pathlib
 import shutil
-import subprocess
+import tempfile
 
 import archive
 import remote_store
-from contents import LOG_END, list_offset
-from deployment import OTTLA, Deployment, expect
+from contents import LOG_END, line, list_offset
+from deployment import Deployment, expect
 
 COPIED_TOPICS = ["compacted", "_schemas", "__consumer_offsets", "__share_group_state"]
 RESTORED_KINDS = {"cluster", "topic", "config", "quota", "user", "login", "fetch", "acl", "offset-at"}
-RESTORED_KINDS |= {"schema", "subject-config", "subject-mode"}
+RESTORED_KINDS |= {"schema", "subject-config", "subject-mode", "mirror"}
+POINTS_HEADING = """The restore points in an archive's store, and the ranges of offsets that `--at` each would restore.
+ARCHIVE TIME GENERATION TOPICS OFFSETS WHOLE HELD TOPIC-PARTITION:START:END,..."""
 
 
 def restore(node, *options):
-    words = [OTTLA, "restore", *node.command()[2:], "--output", "json", *options]
-    return subprocess.run(words, capture_output=True, text=True, cwd=node.directory, timeout=60)
+    done = node.run_offline("restore", *options)
+    expect(done.returncode == 0, f"restore {options} failed on node {node.number}: {done.stderr}")
+    return json.loads(done.stdout)
 
 
-def expect_complete(cluster):
+def expect_complete(cluster, topics=COPIED_TOPICS):
     """A copy ends before the first open transaction."""
-    done = restore(cluster.nodes[0], "--dry-run")
-    expect(done.returncode == 0, done.stderr)
-    ends = {(row["topic"], row["partition"]): row["end_offset"] for row in json.loads(done.stdout)}
-    for topic in cluster.call("Metadata", 12, {"topics": [{"name": name} for name in COPIED_TOPICS]})["topics"]:
+    ends = {(row["topic"], row["partition"]): row["end_offset"] for row in restore(cluster.nodes[0], "--dry-run")}
+    for topic in cluster.call("Metadata", 12, {"topics": [{"name": name} for name in topics]})["topics"]:
         for place in [(topic["name"], row["partition_index"]) for row in topic["partitions"]]:
             stable = list_offset(cluster, *place, LOG_END, isolation=1)
             expect(ends.get(place, 0) >= stable, f"the copy of {place} is behind")
@@ -36,9 +39,20 @@ def restored_cluster(path, directory, features):
     cluster = Deployment(directory, archive.unpack(path, directory), features=features)
     for node in cluster.nodes:
         shutil.rmtree(directory / f"node-{node.number}")
-        done = restore(node, "--force")  # Without it, the command connects to the recorded addresses.
-        assert done.returncode == 0, f"node {node.number} was not restored: {done.stderr}"
+        restore(node, "--force")  # Without it, the command connects to the recorded addresses.
     return cluster
+
+
+def point_lines(folder, name, features):
+    with tempfile.TemporaryDirectory() as path:
+        count = archive.unpack(folder / f"{name}.tar.xz", pathlib.Path(path))
+        node = Deployment(path, count, features=features).nodes[0]
+        for point in restore(node, "--list"):
+            time = datetime.datetime.fromtimestamp(point["time"] / 1000, datetime.UTC)
+            rows = restore(node, "--at", time.isoformat(timespec="milliseconds"), "--accept-loss", "--dry-run")
+            ranges = ["{topic}-{partition}:{start_offset}:{end_offset}".format(**r) for r in rows if r["end_offset"]]
+            details = [point[field] for field in ("time", "generation", "topics", "offsets", "whole")]
+            yield line(name, *details, bool(point["held"]), sorted(ranges))
 
 
 def as_restored_today(lines):

@@ -9,14 +9,16 @@ import shlex
 import shutil
 import socket
 import subprocess
+import time
 
 import archive
 import workload
 from contents import password
-from deployment import OTTLA, REMOTE_STORE, eventually, expect
+from deployment import MIRRORS, OTTLA, REMOTE_STORE, eventually, expect
 from harness import free_port
 
 USAGE_ERROR = 2
+ARCHIVES = ("stopped/", "killed/", "recovered/")
 JSON_TYPES = {str: "string", int: "number", float: "number", bool: "boolean", list: "array", dict: "object"}
 KAFKA_TOOLS = ["topics", "configs", "acls", "consumer-groups", "delegation-tokens", "broker-api-versions", "cluster"]
 KAFKA_TOOLS += ["console-producer", "console-consumer", "console-share-consumer", "producer-perf-test", "log-dirs"]
@@ -104,7 +106,7 @@ def verb_of(command):
 
 
 class Shell:
-    """Commands run in `directory`, where stopped/ and killed/ are the release's one-node archives."""
+    """Commands run in `directory`, where stopped/, killed/ and recovered/ are the release's one-node archives."""
 
     def __init__(self, cluster, directory, release):
         self.cluster, self.directory = cluster, directory
@@ -112,6 +114,8 @@ class Shell:
             (directory / name).write_text(text)
         for how in ("stopped", "killed"):
             archive.unpack(release / f"one-node-{how}.tar.xz", directory / how)
+        if (release / "recovered.tar.xz").exists():
+            archive.unpack(release / "recovered.tar.xz", directory / "recovered")
         closed = cluster.enter_context(socket.socket())  # Bound but not listening: it refuses connections.
         closed.bind((cluster.host, 0))
         ports = cluster.nodes[0].ports | {"closed": closed.getsockname()[1], "free": free_port()}
@@ -127,8 +131,12 @@ class Shell:
         if len(cluster.nodes) > 1:
             self.leave_hanging_transaction()
         self.values["directory"] = str(directory)
+        self.values["now"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         if REMOTE_STORE in cluster.features:
             self.leave_orphaned_objects()
+        if MIRRORS in cluster.features:
+            self.values["source"] = cluster.cli("mirror", "list")[0]["source"]
+            self.values["deleted-id"] = cluster.cli("topic", "trash")[0]["id"]
 
     def leave_orphaned_objects(self):
         """The segments of another cluster's topic."""
@@ -141,10 +149,10 @@ class Shell:
         workload.produce(self.cluster, "hanging", 0, [(None, b"hangs")], **options)
 
     def expand(self, command):
-        """Fills in {placeholders}; a word that starts with stopped/ or killed/ is a glob."""
+        """Fills in {placeholders}; a word that starts with the folder of an archive is a glob."""
         words = []
         for word in shlex.split(re.sub(r"\{([\w-]+)\}", lambda match: self.values.get(match[1], "none"), command)):
-            matches = sorted(self.directory.glob(word)) if word.startswith(("stopped/", "killed/")) else []
+            matches = sorted(self.directory.glob(word)) if word.startswith(ARCHIVES) else []
             words += [str(path.relative_to(self.directory)) for path in matches] or [word]
         return words
 

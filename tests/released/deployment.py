@@ -2,8 +2,10 @@
 """One or three nodes of the binary in $OTTLA, and a client that finds leaders and coordinators among them."""
 
 import contextlib
+import json
 import pathlib
 import signal
+import subprocess
 import sys
 import time
 
@@ -49,6 +51,9 @@ SECURITY = [
 ]
 # The features of a release are the names of its APIs and of its broker settings.
 REMOTE_STORE, REGISTRY, REST_PROXY = "ottla.remote.storage", "schema.registry.listener", "ottla.rest.listener"
+TRASH, RESTORE_POINTS = "ottla.trash.retention.ms", "ottla.backup.retention.ms"
+MIRRORS = TRASH  # They came with the same release, and have no broker setting.
+CENTURY_MS = 100 * 365 * 86_400_000
 REMOTE_STORE_SETTINGS = [
     "remote.log.manager.task.interval.ms=200",
     "rlmm.config.remote.log.metadata.topic.num.partitions=2",
@@ -81,10 +86,19 @@ class Node(Broker):
     def __init__(self, number, directory, ports):
         super().__init__(directory=str(directory))
         self.number, self.ports, self.port = number, ports, ports["PLAINTEXT"]
+        self.wrapper = []
+
+    def options(self):
+        pairs = [f"node.id={self.number}", f"log.dirs=node-{self.number}", *self.overrides]
+        return [word for pair in pairs for word in ("--override", pair)]
 
     def command(self):
-        pairs = [f"node.id={self.number}", f"log.dirs=node-{self.number}", *self.overrides]
-        return [OTTLA, "start", *(word for pair in pairs for word in ("--override", pair))]
+        return [*self.wrapper, OTTLA, "start", *self.options()]
+
+    def run_offline(self, *words):
+        """Runs a command that takes the node's configuration."""
+        words = [OTTLA, *words, *self.options(), "--output", "json"]
+        return subprocess.run(words, capture_output=True, text=True, cwd=self.directory, timeout=60)
 
 
 class Deployment(contextlib.ExitStack):
@@ -122,8 +136,13 @@ class Deployment(contextlib.ExitStack):
             ]
 
     def feature_settings(self, node):
+        yield from (f"{name}={CENTURY_MS}" for name in (TRASH, RESTORE_POINTS) if name in self.features)
+        if MIRRORS in self.features:
+            yield f"default.replication.factor={self.replicas}"
         if REMOTE_STORE in self.features:
-            yield f"{REMOTE_STORE}={self.directory / archive.STORE}"
+            # A store with restore points records its path, which must be the same wherever an archive is unpacked.
+            parent = "/proc/self/cwd" if RESTORE_POINTS in self.features else self.directory
+            yield f"{REMOTE_STORE}={parent}/{archive.STORE}"
             yield f"rlmm.config.remote.log.metadata.topic.replication.factor={self.replicas}"
             yield from REMOTE_STORE_SETTINGS
         if REGISTRY in self.features:
@@ -185,6 +204,13 @@ class Deployment(contextlib.ExitStack):
             return response
 
         return eventually(attempt)
+
+    def cli(self, *words):
+        """The parsed output of a command. If the command fails, this raises NotYet."""
+        words = [OTTLA, *words, "--bootstrap-server", f"{self.host}:{self.nodes[0].port}", "--output", "json"]
+        done = subprocess.run(words, capture_output=True, text=True, timeout=60)
+        expect(done.returncode == 0, f"{words} failed: {done.stderr}")
+        return json.loads(done.stdout or "null")
 
     def leader(self, topic, partition):
         def find():

@@ -3,6 +3,7 @@
 
 import base64
 import contextlib
+import gzip
 import http.client
 import json
 import re
@@ -11,15 +12,17 @@ from commands import json_fields, missing_fields
 from contents import password
 from deployment import eventually, expect
 
-REQUEST = re.compile(r"(registry|rest|rest-anonymous) ([A-Z]+) (\S+)(?: (\w+))?(?: (\{.*))?")
+REQUEST = re.compile(r"(registry|rest|rest-anonymous) ([A-Z]+) (\S+)(?: (\w+)(\+gzip)?)?(?: (\{.*))?")
 
 
 def send(cluster, request, node=1):
-    """(status, content type, body) for LISTENER METHOD PATH [FORMAT] [BODY]. The REST proxy needs a login."""
-    listener, method, path, record_format, body = REQUEST.fullmatch(request).groups()
+    """(status, content type, body) for LISTENER METHOD PATH [FORMAT[+gzip]] [BODY]. The REST proxy needs a login."""
+    listener, method, path, record_format, compressed, body = REQUEST.fullmatch(request).groups()
     headers = {"Content-Type": "application/json"} if body else {}
     if record_format:
         headers["Content-Type" if body else "Accept"] = f"application/vnd.kafka.{record_format}.v2+json"
+    if compressed:
+        headers["Content-Encoding"], body = "gzip", gzip.compress(body.encode())
     if listener == "rest":
         headers["Authorization"] = "Basic " + base64.b64encode(f"alice:{password('alice')}".encode()).decode()
     port = cluster.nodes[node - 1].ports[listener.removesuffix("-anonymous")]

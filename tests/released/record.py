@@ -6,6 +6,7 @@ usage: OTTLA=path/to/ottla tests/released/record.py NAME
 """
 
 import contextlib
+import functools
 import getpass
 import pathlib
 import re
@@ -20,10 +21,11 @@ import commands
 import contents
 import http_requests
 import interfaces
+import recovery
 import relaxed
 import remote_store
 import subjects
-from deployment import OTTLA, REGISTRY, Deployment, NotYet, eventually, expect
+from deployment import OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect
 from workload import LAST_VALUE
 
 # The metadata log keeps the nodes' addresses, and a restored node may dial them before its peers register again.
@@ -38,11 +40,11 @@ def supported_features(directory):
         return interfaces.feature_names(interfaces.api_versions(cluster), settings)
 
 
-def write_data(directory, count, how, features):
-    """Returns what the release itself read back, which is checked against what it acknowledged."""
+def write_data(count, how, features, directory):
+    """Returns the contents, which are checked against what the release acknowledged, and any flaw."""
     basic = "SaslHandshake" not in features
     with Deployment(directory, count, features=features, basic=basic, host=RECORDED_HOST) as cluster:
-        workload = subjects.write(cluster)
+        workload = subjects.write(cluster, expiry_ms=60_000)  # Longer than the wait below.
 
         def is_settled():
             expect(not archive.files_with(directory, "*/compacted-0/*.log", b"superseded"), "nothing was compacted")
@@ -51,42 +53,52 @@ def write_data(directory, count, how, features):
                 backup.expect_complete(cluster)
 
         eventually(is_settled)
-        workload.write_last()
-        lines = subjects.read(cluster)
-        workload.check(lines)
+        settled = subjects.read(cluster)
+        workload.check(settled)
+        lines = workload.write_last(settled)
         if relaxed.applies_to(cluster):
             lines = relaxed.write_last(cluster, lines)
         cluster.kill() if how == "killed" else cluster.stop()
     assert len(list(directory.glob("node-1/orders-0/*.log"))) > 2, "orders-0 has too few segments"
     if remote_store.FEATURE in features:
         remote_store.check_files(directory, how)
-    return lines
+    lines = [text for text in settled if text in lines] + sorted(lines.difference(settled))
+    return lines, find_flaw(directory, how, lines)
 
 
-def find_flaw(directory, how, lines, tar):
-    """What went wrong by chance. The last records race with the kill, and random bytes can spell a short host name."""
+def write_incident(incident, directory):
+    return incident.write(incident.deployment(directory, host=RECORDED_HOST)), incident.find_flaw(directory)
+
+
+def find_flaw(directory, how, lines):
+    """What went wrong by chance. The last records race with the kill."""
     if how == "killed" and not archive.is_only_in_journals(directory, LAST_VALUE):
         return "the last records reached a segment before the kill"
     if how == "killed" and relaxed.has_topic(lines) and not relaxed.is_only_in_pending_file(directory):
         return "the last relaxed record is not in the pending file alone"
+    return None
+
+
+def find_private_name(directory, tar):
+    """Random bytes can spell a short host name."""
     for private in (directory.name, socket.gethostname(), getpass.getuser()):
         if re.search(rb"\b%b\b" % re.escape(private.encode()), tar):
             return f"it contains '{private}'"
     return None
 
 
-def record_data(folder, name, count, how, features):
+def record_data(folder, name, heading, write):
     for _ in range(ATTEMPTS):
         with tempfile.TemporaryDirectory() as path:
             directory = pathlib.Path(path)
-            lines = write_data(directory, count, how, features)
+            lines, flaw = write(directory)
             tar = archive.pack(directory)
             assert tar == archive.pack(directory), "the archive is not reproducible"
-            if flaw := find_flaw(directory, how, lines, tar):
+            if flaw := flaw or find_private_name(directory, tar):
                 print(f"{name} is discarded: {flaw}")
                 continue
             archive.write(folder / f"{name}.tar.xz", tar)
-            archive.write_list(folder / f"{name}.txt", subjects.heading(features), lines)
+            archive.write_list(folder / f"{name}.txt", heading, lines)
             return
     sys.exit(f"{name} was discarded {ATTEMPTS} times")
 
@@ -161,9 +173,9 @@ def record_commands(folder, shell):
         if command.startswith("kafka-") and commands.verb_of(command).removesuffix(".sh") not in verbs:
             continue
         code, fields, errors = run_until_settled(shell, expected, command)
-        if code not in (expected, commands.USAGE_ERROR):
+        if code != expected:
             print(f"exit code {code}, not {expected}: {command}\n    {errors.strip()[:200]}")
-        if code == expected:
+        else:
             entries.append((code, command, fields))
             if "--output json" in command and len(fields) < 2:
                 print(f"no JSON fields: {command}")
@@ -187,9 +199,17 @@ def main():
     sizes = {"one-node": 1, "three-nodes": 3} if "DescribeQuorum" in features else {"one-node": 1}
     for size, count in sizes.items():
         for how in ("stopped", "killed"):
-            record_data(folder, f"{size}-{how}", count, how, features)
+            write = functools.partial(write_data, count, how, features)
+            record_data(folder, f"{size}-{how}", subjects.heading(features), write)
         if remote_store.FEATURE in features:
             record_backup(folder, f"{size}-stopped", features)
+    for incident in subjects.INCIDENTS:
+        if incident.FEATURE in features:
+            record_data(folder, incident.NAME, incident.HEADING, functools.partial(write_incident, incident))
+    if RESTORE_POINTS in features:
+        names = ["three-nodes-stopped", recovery.NAME]
+        lines = [text for name in names for text in backup.point_lines(folder, name, features)]
+        archive.write_list(folder / "restore-points.txt", backup.POINTS_HEADING, lines)
     with tempfile.TemporaryDirectory() as path, interfaces.busy_cluster(pathlib.Path(path), features) as cluster:
         versions = sorted(interfaces.api_versions(cluster))
         archive.write_list(folder / "api-versions.txt", "LISTENER API MIN_VERSION MAX_VERSION", versions)

@@ -22,10 +22,9 @@ def has_topic(lines):
 def write_last(cluster, lines):
     """Returns the contents with the new records. The commit of the last one follows within 10 ms, so there is no time
     to read them back. The first one gives the journal the version that allows a pending file."""
-    result = lines
     for value in (b"first", b"second", LAST_VALUE):
-        result = workload.append(cluster, result, TOPIC, value)
-    return [text for text in lines if text in result] + sorted(result.difference(lines))
+        lines = workload.append(cluster, lines, TOPIC, value)
+    return lines
 
 
 def is_only_in_pending_file(directory):

@@ -65,9 +65,9 @@ class Release:
 
 
 class Data(Release):
-    def expect_contents(self, cluster, expected):
+    def expect_contents(self, cluster, expected, read=subjects.read):
         def compare():
-            wanted, found = after_timeouts(expected), set(subjects.read(cluster))
+            wanted, found = after_timeouts(expected), set(read(cluster))
             report = [f"missing: {text}" for text in wanted - found] + [f"extra: {text}" for text in found - wanted]
             expect(not report, "\n".join(sorted(report)))
             return wanted
@@ -85,11 +85,27 @@ class Data(Release):
         if remote_store.FEATURE in features:
             self.assertTrue(remote_store.is_only_in_store(directory), "no segment is only in the remote store")
         with Deployment(directory, count, features=features, basic="SaslHandshake" not in features) as cluster:
-            expected = self.expect_contents(cluster, self.lines(name))
-            expected = self.expect_contents(cluster, self.continue_work(cluster, expected))
-            cluster.kill()
-            cluster.start()
-            self.expect_contents(cluster, expected)
+            self.check_cluster(cluster, name, subjects.read, self.continue_work)
+
+    def check_incident(self, incident):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        archive.unpack(self.folder / f"{incident.NAME}.tar.xz", directory)
+        self.assertIsNone(incident.find_flaw(directory))
+        with incident.deployment(directory) as cluster:
+            self.check_cluster(cluster, incident.NAME, incident.read, incident.continue_work)
+
+    def check_cluster(self, cluster, name, read, continue_work):
+        expected = self.expect_contents(cluster, self.lines(name), read)
+        expected = self.expect_contents(cluster, continue_work(cluster, expected), read)
+        cluster.kill()
+        cluster.start()
+        self.expect_contents(cluster, expected, read)
+
+    def check_restore_points(self):
+        released = self.lines("restore-points")
+        names = {text.split()[0] for text in released}
+        current = [text for name in names for text in backup.point_lines(self.folder, name, self.features())]
+        self.assertCountEqual(current, released)
 
     def check_backup(self, name):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -232,6 +248,11 @@ def add_test_cases(folder):
 
     names = [path.stem for path in folder.glob("*-node*.txt")]
     data_tests = {f"test_{name.replace('-', '_')}": data_test(name) for name in names}
+    for incident in subjects.INCIDENTS:
+        if (folder / f"{incident.NAME}.txt").exists():
+            data_tests[f"test_{incident.__name__}"] = lambda self, incident=incident: self.check_incident(incident)
+    if (folder / "restore-points.txt").exists():
+        data_tests["test_restore_points"] = Data.check_restore_points
     http_tests = {"test_http_requests": Interfaces.check_http_requests} if (folder / "requests.txt").exists() else {}
     for base, tests in [(Data, data_tests), (Interfaces, http_tests), (Commands, {})]:
         name = f"{base.__name__}_{folder.name.replace('.', '_')}"

@@ -4,16 +4,25 @@
 A subject has FEATURE, which a release must have for it, HEADING, which explains its lines, and three functions:
 `write(workload)`, `read(cluster)`, which yields the lines, and `continue_work(cluster, lines)`, which uses what the
 release stored and returns the new contents.
+
+An incident leaves state that does not fit into the same cluster, so it has the small archive NAME. Its `write(cluster)`
+starts and ends the cluster of its `deployment(directory)`, and returns all lines. `find_flaw(directory)` says what the
+files lack.
 """
 
 import contents
+import mirroring
 import queues
+import recovery
 import relaxed
 import remote_store
 import schemas
+import shared_commits
+import trash
 from workload import Workload, create_topic
 
-SUBJECTS = [remote_store, schemas, queues]
+SUBJECTS = [remote_store, schemas, queues, trash, mirroring]
+INCIDENTS = [shared_commits, recovery]
 
 
 def of(cluster):
@@ -24,10 +33,10 @@ def heading(features):
     return "\n".join([contents.HEADING, *(subject.HEADING for subject in SUBJECTS if subject.FEATURE in features)])
 
 
-def write(cluster):
+def write(cluster, **options):
     if relaxed.applies_to(cluster):
         create_topic(cluster, relaxed.TOPIC, **relaxed.CONFIG)
-    return Workload(cluster).run(of(cluster))
+    return Workload(cluster, **options).run(of(cluster))
 
 
 def read(cluster):

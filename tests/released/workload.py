@@ -117,8 +117,9 @@ def end_transaction(cluster, name, producer_id, epoch, committed):
 
 
 class Workload:
-    def __init__(self, cluster):
-        self.cluster, self.features = cluster, cluster.features
+    def __init__(self, cluster, expiry_ms=6_000):
+        """`expiry_ms` is the timeout of the transaction that is left to expire."""
+        self.cluster, self.features, self.expiry_ms = cluster, cluster.features, expiry_ms
         self.acknowledged = {}  # (topic, partition, offset): (visibility, key, value)
 
     def write(self, topic, partition, pairs, visibility="committed", **options):
@@ -269,7 +270,7 @@ class Workload:
         end_transaction(self.cluster, "aborted", *aborted, committed=False)
         end_transaction(self.cluster, "committed", *committed, committed=True)
         self.write("payments", 0, [(None, b"after-the-markers")], hour=2)
-        for name, timeout in {"open": INT32_MAX, "expiring": 6_000}.items():
+        for name, timeout in {"open": INT32_MAX, "expiring": self.expiry_ms}.items():
             self.write(name, 0, [(None, b"before")])
             self.transaction(name, name, "open", timeout)
 
@@ -289,14 +290,16 @@ class Workload:
         call("TxnOffsetCommit", 3, pending, self.cluster.coordinator(name))
         return producer
 
-    def write_last(self):
-        """What a kill right afterwards leaves in the journal alone."""
+    def write_last(self, lines):
+        """What a kill right afterwards leaves in the journal alone. Returns the new contents, because the records
+        would reach their segments while the cluster is read back."""
         if "ShareFetch" in self.features:  # The same release has journal 2, in which large batches bypass the journal.
             for number in range(4):
-                self.write("indexed", 0, [(None, b"large-%d " % number * 10_000)])
+                lines = append(self.cluster, lines, "indexed", b"large-%d " % number * 10_000)
         if "OffsetCommit" in self.features:
             commit(self.cluster, "simple", 4)
-        self.write("last", 0, [(b"k%d" % number, LAST_VALUE) for number in range(3)])
+            lines = set(lines) - {"offset simple orders 0 3 at-3"} | {"offset simple orders 0 4 at-4"}
+        return append(self.cluster, lines, "last", LAST_VALUE)
 
     def check(self, lines):
         """The records in `lines` are exactly the acknowledged ones."""
