@@ -53,11 +53,13 @@ Copier::Copier(Destination& destination, Definition mirror, FetchLimits& limits)
       needs_review_(destination.runtime()),
       needs_metadata_(destination.runtime()),
       needs_store_(destination.runtime()),
+      needs_disk_space_(destination.runtime()),
       background_(destination.runtime()) {}
 
 void Copier::start() {
     background_.spawn(metadata_loop());
     background_.spawn(store_loop());
+    background_.spawn(disk_loop());
     background_.spawn(review_loop());
 }
 
@@ -230,6 +232,9 @@ Result<Fetcher::Target> Copier::route(LedPartition& led, replication::Partition&
     if (partition.high_watermark() < led.awaited_end &&
         destination_.now() - led.awaited_since > kMaxFollowerDelay)
         return waiting("waiting for the local replicas");
+    if (waits_for_uploads(partition))
+        return waiting(
+            "waiting for uploads to the remote store, because the disk is over 80% full");
     return Fetcher::Target{cluster_.brokers.at(leader->id), led.copy.is_catching_up(),
                            !topic->id.is_zero()};
 }
@@ -262,6 +267,37 @@ Task<Status> Copier::assign(LedPartitionPtr led) {
     co_return Status();
 }
 
+bool Copier::waits_for_uploads(replication::Partition& partition) {
+    const replication::RemoteTier* const tier = partition.remote_tier();
+    if (tier == nullptr || tier->usage(partition).pending_segments == 0) return false;
+    needs_disk_space_.notify_all();
+    return is_disk_filling_[partition.log().log_dir()];
+}
+
+Task<> Copier::disk_loop() {
+    while (true) {
+        const Status woken =
+            co_await background_.wait(needs_disk_space_, destination_.now() + 1min);
+        if (!woken) co_return;
+        for (auto& [log_dir, is_filling] : is_disk_filling_) {
+            const Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
+            is_filling = space && space->free < space->size / 5;
+        }
+    }
+}
+
+Task<std::vector<LedPartitionPtr>> Copier::all_led() {
+    std::vector<LedPartitionPtr> found;
+    TimeSlice slice(destination_.runtime());
+    for (auto at = led_.begin(); at != led_.end();) {
+        found.push_back((at++)->second);
+        if (!slice.is_over()) continue;
+        co_await slice.yield();
+        at = led_.upper_bound(found.back()->key);
+    }
+    co_return found;
+}
+
 Task<> Copier::metadata_loop() {
     for (Instant all_due = destination_.now() + kMetadataMaxAge;;) {
         const Status woken = co_await background_.wait(needs_metadata_, all_due);
@@ -279,7 +315,10 @@ Task<> Copier::metadata_loop() {
 
 Task<Status> Copier::read_metadata(bool of_all) {
     std::map<std::string, std::vector<LedPartitionPtr>> wanted;
-    for (const auto& [key, led] : led_) {
+    const std::vector<LedPartitionPtr> all = co_await all_led();
+    TimeSlice slice(destination_.runtime());
+    for (const LedPartitionPtr& led : all) {
+        if (slice.is_over()) co_await slice.yield();
         if (of_all || led->needs_metadata || led->needs_range)
             wanted[led->name.topic].push_back(led);
     }
@@ -293,6 +332,7 @@ Task<Status> Copier::read_metadata(bool of_all) {
     CO_TRY(SourceMetadata fresh, co_await source_.metadata(std::move(names)));
     for (const auto& [id, endpoint] : fresh.brokers) cluster_.brokers[id] = endpoint;
     for (const auto& [name, partitions] : wanted) {
+        if (slice.is_over()) co_await slice.yield();
         SourceTopic& known = cluster_.topics[name];
         const SourceTopic before = std::exchange(known, std::move(fresh.topics[name]));
         for (const LedPartitionPtr& led : partitions) {
@@ -311,7 +351,10 @@ Task<Status> Copier::read_metadata(bool of_all) {
 Task<> Copier::read_ranges() {
     std::vector<LedPartitionPtr> wanted;
     std::vector<TopicPartition> names;
-    for (const auto& [key, led] : led_) {
+    const std::vector<LedPartitionPtr> all = co_await all_led();
+    TimeSlice slice(destination_.runtime());
+    for (const LedPartitionPtr& led : all) {
+        if (slice.is_over()) co_await slice.yield();
         // ListOffsets knows topics only by name.
         const SourceTopic* const topic =
             led->needs_range && !led->needs_metadata ? cluster_.find(led->name.topic) : nullptr;
@@ -324,6 +367,7 @@ Task<> Copier::read_ranges() {
     const auto starts = co_await source_.offsets(cluster_, names, client::kLogStart);
     const auto ends = co_await source_.offsets(cluster_, names, client::kLogEnd);
     for (const LedPartitionPtr& led : wanted) {
+        if (slice.is_over()) co_await slice.yield();
         replication::Partition* const partition = led->find(services_);
         led->needs_range = false;
         led->retry_at = destination_.now() + 1s;
@@ -342,10 +386,13 @@ Task<> Copier::store_loop() {
         if (!woken) co_return;
         Items items;
         std::vector<std::pair<LedPartitionPtr, ConfigValues>> changed;
-        for (const auto& [key, led] : led_) {
+        const std::vector<LedPartitionPtr> all = co_await all_led();
+        TimeSlice slice(destination_.runtime());
+        for (const LedPartitionPtr& led : all) {
+            if (slice.is_over()) co_await slice.yield();
             if (led->copy.entry() == led->stored || items.size() == kMaxEntries) continue;
             changed.emplace_back(led, led->copy.entry());
-            items.push_back({entry_name(key), led->copy.entry(), {key::kUnconfirmed}});
+            items.push_back({entry_name(led->key), led->copy.entry(), {key::kUnconfirmed}});
             items.back().values[MirrorChange::kLeaderEpoch] = std::to_string(led->epoch.value());
         }
         if (items.empty()) continue;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copier: copies the records of one mirror into the partitions that this shard leads. A few times a
 // second it reviews all of them, and gives each that can run to the Fetcher of its leader at the
-// source. Two more loops read the source's metadata, and store the partitions' entries.
+// source. Other loops read the source's metadata, store the partitions' entries, and watch the disks.
 //
 // Invariants: a partition is fetched only with min ISR and while its followers keep up. Nothing is
 // fetched or deleted for a topic or cluster with another id than the pinned one.
@@ -60,6 +60,12 @@ private:
                           replication::Partition& partition,
                           bool has_missed);
 
+    /// A full disk would reject the records of all topics, so a tiered copy waits well before that.
+    bool waits_for_uploads(replication::Partition& partition);
+    Task<> disk_loop();
+
+    /// For the other loops, which must not hold an iterator while they yield.
+    Task<std::vector<LedPartitionPtr>> all_led();
     Task<> metadata_loop();
     Task<Status> read_metadata(bool of_all);
     Task<> read_ranges();
@@ -76,11 +82,14 @@ private:
     std::string source_problem_;
     std::map<PartitionKey, LedPartitionPtr> led_;
     std::map<Fetcher::Target, std::shared_ptr<Fetcher>> fetchers_;
+    /// Whether a log directory is short of space, for those that have had pending uploads.
+    std::map<std::string, bool> is_disk_filling_;
     CopyTotals totals_;
     bool needs_scan_ = true;
     Event needs_review_;
     Event needs_metadata_;
     Event needs_store_;
+    Event needs_disk_space_;
     Background background_;
 };
 
