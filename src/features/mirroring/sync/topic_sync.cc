@@ -288,8 +288,9 @@ Task<Status> TopicSync::store_progress(const Survey& survey) {
             destination_.runtime().wall_time().value() - ((destination_.now() - complete_at) / 1ms);
         const int64_t step = std::max<int64_t>(
             topic_number(settings, config, topic_setting::kDeleteRetentionMs) / 16, 10'000);
+        // In both directions, or a clock that was once ahead would hide every later lag.
         if (destination_.now() - complete_at < kLongestInterval / 2 &&
-            time - number_in(entry.of(topic->id), key::kCompleteAt).value_or(0) > step)
+            std::abs(time - number_in(entry.of(topic->id), key::kCompleteAt).value_or(0)) > step)
             items.push_back({to_string(topic->id), {{key::kCompleteAt, std::to_string(time)}}});
     }
     const auto is_deleted = [&image](const auto& one) {
