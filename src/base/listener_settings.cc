@@ -11,7 +11,7 @@ namespace ottla {
 
 namespace {
 
-constexpr std::string_view kPrefix = "listener.name.";
+constexpr std::string_view kListenerPrefix = "listener.name.";
 constexpr std::string_view kOthers[] = {"connections.max.reauth.ms",
                                         "ottla.oauthbearer.allow.unsecured",
                                         "ottla.saslauthd.socket", "principal.builder.class"};
@@ -40,8 +40,8 @@ const Setting* listener_row(std::string_view name) {
 }  // namespace
 
 const Setting* find_listener_setting(std::string_view name) {
-    if (!name.starts_with(kPrefix)) return nullptr;
-    name.remove_prefix(kPrefix.size());
+    if (!name.starts_with(kListenerPrefix)) return nullptr;
+    name.remove_prefix(kListenerPrefix.size());
     const size_t listener = name.find('.');
     if (listener == std::string_view::npos || listener == 0) return nullptr;
     name.remove_prefix(listener + 1);
@@ -70,7 +70,7 @@ bool is_fixed_listener_setting(const Settings& settings, std::string_view name) 
 }
 
 std::string listener_prefix(std::string_view listener) {
-    return fmt::format("{}{}.", kPrefix, lowercased(listener));
+    return fmt::format("{}{}.", kListenerPrefix, lowercased(listener));
 }
 
 bool has_own_text(const Settings& settings, std::string_view listener, TextKey key) {
@@ -88,8 +88,8 @@ std::optional<std::string> mechanism_text(const Settings& settings,
                                           std::string_view listener,
                                           std::string_view mechanism,
                                           TextKey key) {
-    const std::string own =
-        fmt::format("{}{}.{}.{}", kPrefix, lowercased(listener), lowercased(mechanism), key.name);
+    const std::string own = fmt::format("{}{}.{}.{}", kListenerPrefix, lowercased(listener),
+                                        lowercased(mechanism), key.name);
     return settings.is_set(own) ? settings.find(own) : listener_text(settings, listener, key);
 }
 

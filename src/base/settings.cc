@@ -12,9 +12,10 @@
 #include "base/ip_address.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
+#include "base/mirror_settings.h"
 #include "base/resource_settings.h"
-#include "base/settings/tables.h"
 #include "base/setting_values.h"
+#include "base/settings/tables.h"
 #include "base/settings/topic.h"
 #include "ottla/check.h"
 
@@ -282,8 +283,11 @@ std::vector<std::string> split_list(std::string_view text) {
 
 namespace {
 
-/// Of a broker setting, also for one listener alone.
+/// Of a broker setting, also for one listener or mirror alone.
 const Setting* row_of(std::string_view name) {
+    static constexpr Setting kOfMirror{
+        mirror_setting::kPrefix, SettingType::password, "", "", Update::read_only, ""};
+    if (name.starts_with(mirror_setting::kPrefix)) return &kOfMirror;
     const Setting* const row = find_broker_setting(name);
     return row == nullptr ? find_listener_setting(name) : row;
 }

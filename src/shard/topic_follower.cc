@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/node_facts.h"
+#include "metadata/mirrors.h"
 #include "ottla/log.h"
 #include "records/records.h"
 #include "shard/metadata_view.h"
@@ -91,8 +92,13 @@ Task<> TopicFollower::reset(Uuid topic_id, std::string_view why) {
     ++resets_;
     positions_.clear();
     errors_.clear();
-    if (std::exchange(topic_id_, topic_id).is_zero()) co_return;
-    services_.log.write(LogLevel::error,
+    const Uuid before = std::exchange(topic_id_, topic_id);
+    if (before.is_zero()) co_return;
+    const bool is_replaced =
+        before != topic_id &&
+        metadata::MirroredTopic(services_.metadata.image(), topic_).is_read_only();
+    if (is_replaced) why = "was replaced by a mirror";
+    services_.log.write(is_replaced ? LogLevel::info : LogLevel::error,
                         fmt::format("{} {}: reading it again from its start", topic_, why));
     co_await listener_.on_reset();
 }

@@ -69,6 +69,7 @@ class Mirror(unittest.TestCase):
         for options, why in (
             (f"--source 127.0.0.1:{free_port()}", "cannot use the source"),
             (f"--source {self.copy.address}", "this cluster itself"),
+            ("", "needs --source"),
             (f"{good} --set topics.includ=t", "not a setting"),
             (f"{good} --set topics.include=*", "not a regular expression"),
             (f"{good} --set acls.enable=true", "no authorizer"),
@@ -140,6 +141,7 @@ class Mirror(unittest.TestCase):
         do(self.source, "topic alter t --partitions 2")
         wait_until(lambda: all(text in notes(self.copy) for text in ("both", "later", "partitions from 1 on")))
         wait_for(self.copy, "t", reason="are not here")
+        self.assertIn("are not here", failure(self.copy, "mirror promote m --all-topics --execute"))
         self.assertIn(b"are not here", cli(self.copy, "mirror", "delete", "m").stderr)
 
     def test_two_clusters_cannot_mirror_each_others_topic(self):
@@ -191,6 +193,7 @@ class Schemas(unittest.TestCase):
 
     def test_schemas_come_with_their_topic(self):
         self.check_schemas("")
+        self.assertNotIn("has lost committed records", "".join(self.copy.lines))
         # The way back, with a schema that never arrived.
         self.source.registry.register("stranded", avro(name="Stranded"))
         self.assertIn("lacks: _schemas", failure(self.source, f"mirror create m --source {self.copy.address} --adopt"))

@@ -13,9 +13,11 @@
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/daemon/machine_name.h"
+#include "app/daemon/mirror_sources.h"
 #include "app/daemon/object_stores.h"
 #include "app/daemon/shard_count.h"
 #include "base/listener_settings.h"
+#include "base/mirror_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/quorum.h"
 #include "config/memory_fit.h"
@@ -59,6 +61,7 @@ std::optional<std::string_view> stronger_synonym(const Settings& settings, std::
 }
 
 Effect effect_of(const Entry& entry, const Configured& configured) {
+    if (entry.key.starts_with(mirror_setting::kPrefix)) return {"effective"};
     const Setting* const row = row_of(entry.key);
     if (row == nullptr) {
         const auto synonyms = find_topic_setting(entry.key) != nullptr
@@ -165,7 +168,8 @@ Status check(Arguments& arguments) {
     TRY(Collected collected, read_sources(arguments));
     const std::vector<Entry> entries = collected.entries.all;
     const auto invalid = take_invalid(collected.entries);
-    TRY(const Configured configured, validate(std::move(collected)));
+    TRY(Configured configured, validate(std::move(collected)));
+    TRY_STATUS(load_mirror_sources(configured));
     const std::vector<std::string> sensitive =
         configured.settings.list(setting::kOttlaSensitiveSettings);
 

@@ -158,6 +158,7 @@ Examples:
 )"},
     {"mirror", R"(
   All of these go to the destination. A mirrored topic is read-only there until it is promoted.
+  --source HOST:PORT     required, unless the brokers' configuration has ottla.mirror.NAME.*
   --source-config FILE   the client properties for the source: TLS and the login
   --set K=V              topics.include, topics.exclude, groups.include, groups.exclude,
                          topic.properties.exclude, acls.enable, follow.log.start, sync.interval.ms,

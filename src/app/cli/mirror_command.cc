@@ -10,6 +10,7 @@
 #include "app/cli/config_changes.h"
 #include "app/cli/usage.h"
 #include "app/common/standard_streams.h"
+#include "app/daemon/mirror_sources.h"
 #include "client/mirrors.h"
 #include "ottla/settings.h"
 
@@ -64,18 +65,6 @@ public:
     }
 };
 
-Result<std::string> read_login(const std::string& file) {
-    TRY(const KeyValues values, read_checked_properties(file, {}, kAdminCommand));
-    client::MirrorLogin login;
-    TRY(login.connection, connection_options(file, values));
-    if (trimmed_property(values, "client.id").empty()) login.connection.client_id = "ottla-mirror";
-    for (const char* const key : {"basic.auth.user.info", "schema.registry.basic.auth.user.info"}) {
-        if (find_property(values, key) != nullptr)
-            login.registry_user = trimmed_property(values, key);
-    }
-    return login.encode();
-}
-
 Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     TRY(command.source, arguments.option_or("--source", ""));
     TRY(const auto file, arguments.option("--source-config"));
@@ -87,18 +76,16 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
         if (value) command.set[name] = *value;
         if (!value) command.unset.push_back(name);
     }
-    if (command.source.empty() && command.verb == "create")
-        return usage_error("mirror create requires --source HOST:PORT");
-    if (command.source.empty() && !file && changes.empty() && !command.adopts)
+    if (command.verb == "alter" && command.source.empty() && !file && changes.empty() &&
+        !command.adopts)
         return usage_error(
             "mirror alter requires --source, --source-config, --set, --unset or --adopt");
-    SessionOptions source;
-    if (!command.source.empty())
-        TRY_STATUS(source.set_bootstrap(std::exchange(command.source, {})));
-    for (const Endpoint& one : source.bootstrap)
-        command.source += (command.source.empty() ? "" : ",") + to_string(one);
+    if (!command.source.empty()) {
+        TRY(command.source, read_mirror_address(command.source));
+    }
     if (!file) return {};
-    TRY(command.login, read_login(*file));
+    TRY(const KeyValues properties, read_checked_properties(file, {}, kAdminCommand));
+    TRY(command.login, read_mirror_login(*file, properties));
     return {};
 }
 

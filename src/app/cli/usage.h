@@ -147,7 +147,7 @@ inline constexpr std::string_view kCompletionUsage = "usage: ottla completion ba
 inline constexpr std::string_view kDoctorUsage = "usage: ottla doctor [--cluster-id ID]";
 inline constexpr std::string_view kMigrateUsage = "usage: ottla migrate check";
 inline constexpr std::string_view kMirrorUsage =
-    "usage: ottla mirror create NAME --source HOST:PORT [--source-config FILE] [--set K=V]...\n"
+    "usage: ottla mirror create NAME [--source HOST:PORT] [--source-config FILE] [--set K=V]...\n"
     "             [--adopt] [--dry-run]\n"
     "       ottla mirror alter NAME [--source HOST:PORT] [--source-config FILE] [--set K=V]...\n"
     "             [--unset K]... [--adopt] [--dry-run]\n"

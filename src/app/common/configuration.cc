@@ -13,6 +13,7 @@
 #include "app/common/text_file.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
+#include "base/mirror_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/object_store.h"
 #include "base/settings/process.h"
@@ -23,7 +24,8 @@ namespace ottla::app {
 namespace {
 
 bool is_setting(std::string_view key) {
-    return find_broker_setting(key) != nullptr || find_listener_setting(key) != nullptr;
+    return find_broker_setting(key) != nullptr || find_listener_setting(key) != nullptr ||
+           key.starts_with(mirror_setting::kPrefix);
 }
 
 /// Files that are pasted from web pages or concatenated have no-break spaces and byte order marks in
@@ -46,6 +48,10 @@ public:
         configured_.warnings = std::move(warnings);
     }
     Status take(const Entry& entry) {
+        if (entry.key.starts_with(mirror_setting::kPrefix)) {
+            configured_.of_mirrors.emplace_back(entry.key, entry.value);
+            return {};
+        }
         const Status done = configured_.settings.set(entry.key, entry.value, entry.source);
         if (find_listener_setting(entry.key) != nullptr) of_listeners_.insert(entry.key);
         if (done) return {};
@@ -140,7 +146,8 @@ Result<KeyValues> read_file_text(const Sources& sources) {
         return fail(ErrorCode::invalid_config, fmt::format("{}: {}", name, values.error().detail));
     }
     const auto is_known = [](const auto& value) {
-        return find_broker_setting(value.first) != nullptr;
+        return find_broker_setting(value.first) != nullptr ||
+               value.first.starts_with(mirror_setting::kPrefix);
     };
     if (values->size() > kMaxSettings) {
         return fail(ErrorCode::invalid_config,

@@ -38,6 +38,8 @@ struct Configured {
     std::vector<std::string> not_yet;
     /// What the container image has decided, for the log.
     std::vector<std::string> notes;
+    /// The entries ottla.mirror.*, for daemon/mirror_sources.h.
+    KeyValues of_mirrors{};
 };
 
 /// What the sources say, in order of strength. `file_name` is for messages; empty without a file,

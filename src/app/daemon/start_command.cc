@@ -17,6 +17,7 @@
 #include "app/daemon/backend_options.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
+#include "app/daemon/mirror_sources.h"
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/object_stores.h"
 #include "app/daemon/service_manager.h"
@@ -48,6 +49,7 @@ Result<Configured> read_configuration(Arguments& arguments, bool as_image) {
     TRY_STATUS(arguments.finish());
     TRY(Configured configured,
         read_node_configuration(std::move(file), std::move(overrides), as_image));
+    TRY_STATUS(load_mirror_sources(configured));
     if (configured.settings.list(setting::kOttlaBalancerDecommission).empty()) return configured;
     return fail(
         ErrorCode::invalid_config,

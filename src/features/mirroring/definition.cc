@@ -7,9 +7,9 @@
 
 #include "base/base64.h"
 #include "base/interval.h"
+#include "base/mirror_settings.h"
 #include "base/numbers.h"
 #include "base/printable.h"
-#include "ottla/settings.h"
 
 namespace ottla::mirroring {
 namespace {
@@ -109,6 +109,35 @@ std::string Definition::text(std::string_view setting) const {
     const MirrorSetting* const row =
         values.contains(setting) ? nullptr : find_mirror_setting(setting);
     return std::string(row != nullptr ? row->default_value : text_in(values, setting));
+}
+
+Result<SourceAccess> Definition::access(const Settings& configured) const {
+    const bool is_stored = !text(key::kSource).empty();
+    if (login.empty())
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("a backup does not have the mirror's login: give it again with "
+                                "`ottla mirror alter {}`",
+                                is_stored ? "--source-config" : "--unset source"));
+    if (is_stored) return SourceAccess{text(key::kSource), login};
+    const auto value = [&](std::string_view property) {
+        return configured.find(mirror_setting::name(name, property)).value_or("");
+    };
+    if (value(mirror_setting::kAddress).empty())
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("the mirror needs --source, or {} in the configuration of every broker",
+                        source_text()));
+    if (const std::string url = text(key::kRegistryUrl);
+        !url.empty() && url != value(mirror_setting::kRegistryUrl))
+        return bad_setting(key::kRegistryUrl,
+                           fmt::format("must be the brokers' {}, because it gets their login",
+                                       mirror_setting::name(name, mirror_setting::kRegistryUrl)));
+    return SourceAccess{value(mirror_setting::kAddress), value(mirror_setting::kLogin)};
+}
+
+std::string Definition::source_text() const {
+    const std::string stored = text(key::kSource);
+    return stored.empty() ? mirror_setting::name(name, mirror_setting::kAddress) : stored;
 }
 
 bool Definition::connects_like(const Definition& other) const {

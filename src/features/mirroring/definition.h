@@ -11,6 +11,7 @@
 
 #include "coordinator/topic_pattern.h"
 #include "metadata/mirrors.h"
+#include "ottla/settings.h"
 
 namespace ottla::mirroring {
 
@@ -50,6 +51,12 @@ struct NameFilter {
     std::optional<coordinator::TopicPattern> exclude;
 };
 
+struct SourceAccess {
+    std::string address;
+    /// For client::MirrorLogin.
+    std::string login;
+};
+
 struct Definition {
     /// invalid_config names the setting.
     static Result<Definition> parse(std::string name, ConfigValues values, std::string login);
@@ -58,6 +65,11 @@ struct Definition {
 
     /// A key's value, or the default of that setting.
     [[nodiscard]] std::string text(std::string_view setting) const;
+    /// The stored one or, for a mirror without an address, that of this broker's configuration.
+    /// A configured login serves only the configured addresses.
+    [[nodiscard]] Result<SourceAccess> access(const Settings& configured) const;
+    /// For reports: the stored address, or the name of the brokers' setting.
+    [[nodiscard]] std::string source_text() const;
     /// Whether connections that were made for `other` serve this one too.
     [[nodiscard]] bool connects_like(const Definition& other) const;
     /// The login as it is stored, in pieces that fit a metadata record.

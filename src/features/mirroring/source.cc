@@ -81,21 +81,19 @@ Result<SourceLeader> SourceMetadata::leader_of(const TopicPartition& partition) 
 
 Source::Source(const broker::Services& services, const Definition& definition)
     : runtime_(services.ports.runtime) {
-    auto login = client::MirrorLogin::decode(definition.login);
-    auto bootstrap = client::parse_bootstrap(definition.text(key::kSource));
-    if (!login) status_ = std::unexpected(login.error());
-    if (!bootstrap) status_ = std::unexpected(bootstrap.error());
-    if (definition.login.empty())
-        status_ = fail(ErrorCode::invalid_config,
-                       "a backup does not have the mirror's login: give it again with `ottla "
-                       "mirror alter --source-config`");
-    if (!status_) return;
-    login_ = *std::move(login);
+    status_ = configure(services, definition);
+}
+
+Status Source::configure(const broker::Services& services, const Definition& definition) {
+    TRY(const SourceAccess access, definition.access(services.node.settings));
+    TRY(auto bootstrap, client::parse_bootstrap(access.address));
+    TRY(login_, client::MirrorLogin::decode(access.login));
     login_.connection.sasl.external = services.node.external_auth;
     login_.connection.setup = {10s, 2min};
     login_.connection.stall_timeout = 15s;
     login_.connection.cluster_id = definition.text(key::kSourceClusterId);
-    client_.emplace(services.ports, *std::move(bootstrap), login_.connection);
+    client_.emplace(services.ports, std::move(bootstrap), login_.connection);
+    return {};
 }
 
 Task<> Source::close() {

@@ -71,6 +71,7 @@ public:
     Task<> close();
 
 private:
+    Status configure(const broker::Services& services, const Definition& definition);
     Task<Result<client::Connection*>> any();
     Task<Result<SourceGroup>> read_share_group(Endpoint coordinator, std::string id);
     Task<Status> read_groups_of(Endpoint broker,

@@ -71,6 +71,19 @@ void note_losses(const MetadataImage& image,
                         compacted.size(), *compacted.begin()));
 }
 
+/// Not an obstacle, because waiting would not help.
+Status check_no_late_writes(const std::vector<PartitionRow>& rows) {
+    const auto is_late = [](const PartitionRow& row) { return row.lag > 0; };
+    const auto first = std::ranges::find_if(rows, is_late);
+    if (first == rows.end()) return {};
+    return fail(
+        ErrorCode::policy_violation,
+        fmt::format("the topics are promoted and writable, but {} partition(s) lack records, which "
+                    "will not be copied; first: {}-{}: {}",
+                    std::ranges::count_if(rows, is_late), first->topic, first->index.value(),
+                    first->reason));
+}
+
 /// The change of a partition's entry, if it needs one. Without `accepts_loss` a stopped one only tries again.
 std::optional<MirrorChange::Item> resumption(const ConfigValues& entry,
                                              const PartitionStatus& status,
@@ -207,7 +220,8 @@ Task<Status> Commands::run(const Command& command, Report& report) {
         const uint64_t high = destination_.runtime().random();
         const uint64_t low = destination_.runtime().random();
         CO_TRY(Definition wanted,
-               wanted_definition(destination_.image(), command, make_uuid(high, low)));
+               wanted_definition(destination_.image(), destination_.services().node.settings,
+                                 command, make_uuid(high, low)));
         Setup setup(destination_, registry_, command, std::move(wanted), report);
         co_return co_await setup.run(background_);
     }
@@ -222,6 +236,10 @@ Task<Status> Commands::run(const Command& command, Report& report) {
     if (verb != "delete")
         co_return fail(ErrorCode::invalid_request, "this broker does not know the command");
     // This is the last chance to learn what only the source has.
+    if (syncers_.contains(mirror.name)) {
+        const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
+        co_await syncer->refresh();
+    }
     const auto rows =
         co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
     for (const PartitionRow& row : rows) {
@@ -319,10 +337,16 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
     if (!syncers_.contains(mirror.name))
         co_return fail(ErrorCode::not_coordinator, "another broker is taking over the mirror");
     const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
-    const Status promoted = co_await syncer->promote(command);
+    Status promoted;
+    if (is_promoted(destination_.image(), command)) {
+        co_await syncer->refresh();
+    } else {
+        promoted = co_await syncer->promote(command);
+    }
     if (!promoted && promoted.error().code != ErrorCode::would_block) co_return promoted;
     CO_TRY(const Topics topics, named_topics(destination_.image(), command));
     const auto rows = co_await rows_of(mirror.name, topics);
+    if (promoted && command.executes) CO_TRY_STATUS(check_no_late_writes(rows));
     report.add_partitions(rows);
     note_copied_denials(destination_.image(), mirror.name, topics, report);
     report.add_sync_state(syncer->state(), destination_.now());

@@ -117,11 +117,7 @@ void Report::add_sync_state(const SyncState& state, Instant now) {
 void Report::add_mirror(const Definition& mirror,
                         const std::vector<PartitionRow>& rows,
                         size_t problems) {
-    mirrors_.open('{')
-        .key("mirror")
-        .text(mirror.name)
-        .key("source")
-        .text(mirror.text(key::kSource));
+    mirrors_.open('{').key("mirror").text(mirror.name).key("source").text(mirror.source_text());
     mirrors_.key("topics").number(
         std::ranges::count(rows, PartitionIndex{0}, &PartitionRow::index));
     std::string_view overall = mirror.values.contains(key::kFinished) ? "promoted" : "mirroring";

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/loopback.h"
+#include "base/mirror_settings.h"
 #include "base/printable.h"
 #include "base/uuid.h"
 #include "config/node_facts.h"
@@ -58,7 +59,7 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
                                     in_quotes(name)));
     };
     for (const std::string& name : command.unset) {
-        TRY_STATUS(check_known(name));
+        if (name != key::kSource) TRY_STATUS(check_known(name));
         values.erase(name);
     }
     for (const auto& [name, value] : command.set) {
@@ -76,19 +77,40 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
     return {};
 }
 
+bool changes_access(const client::MirrorCommand& command) {
+    return command.verb == "create" || !command.source.empty() || !command.login.empty() ||
+           names_setting(command, key::kSource);
+}
+
+/// For a mirror that is to use the address and login of the brokers' configuration.
+Result<Definition> configured_definition(const Settings& configured,
+                                         const client::MirrorCommand& command,
+                                         ConfigValues values) {
+    if (!command.login.empty()) return rejected("--source-config requires --source");
+    values.erase(key::kSource);
+    const std::string url =
+        configured.find(mirror_setting::name(command.name, mirror_setting::kRegistryUrl))
+            .value_or("");
+    if (command.verb == "create" && !url.empty()) values.try_emplace(key::kRegistryUrl, url);
+    TRY(Definition made, Definition::parse(command.name, std::move(values), "{}"));
+    TRY_STATUS(made.access(configured));
+    return made;
+}
+
 /// A throttle or an exclusion has to work while the source is down.
 bool needs_source(const client::MirrorCommand& command) {
     const auto sets = [&command](const char* name, std::string_view unless) {
         return command.set.contains(name) && command.set.at(name) != unless;
     };
-    return !command.source.empty() || !command.login.empty() || command.adopts ||
-           !command.executes || command.verb == "create" || sets("topics.include", "") ||
-           sets("acls.enable", "false") || sets(key::kRegistryUrl, "");
+    return changes_access(command) || command.adopts || !command.executes ||
+           sets("topics.include", "") || sets("acls.enable", "false") ||
+           sets(key::kRegistryUrl, "");
 }
 
 }  // namespace
 
 Result<Definition> wanted_definition(const MetadataImage& image,
+                                     const Settings& configured,
                                      const client::MirrorCommand& command,
                                      const Uuid& fresh_id) {
     constexpr size_t kMaxMirrors = 100;
@@ -110,6 +132,11 @@ Result<Definition> wanted_definition(const MetadataImage& image,
     }
     ConfigValues values = before.values;
     TRY_STATUS(apply_changes(command, values));
+    const bool names_configured = command.login.empty() && !command.source.empty() &&
+                                  command.source == configured.find(mirror_setting::name(
+                                                        command.name, mirror_setting::kAddress));
+    if (names_configured || (changes_access(command) && text_in(values, key::kSource).empty()))
+        return configured_definition(configured, command, std::move(values));
     const auto login = client::MirrorLogin::decode(before.login);
     for (const char* const address : {key::kSource, key::kRegistryUrl}) {
         const std::string_view given = text_in(values, address);
@@ -170,7 +197,7 @@ Task<Status> Setup::end_at_deadline(Background& background) {
     co_await source_.close();
     if (is_late)
         co_return rejected(fmt::format("the source {} did not respond within --timeout-ms",
-                                       mirror_.text(key::kSource)));
+                                       mirror_.source_text()));
     co_return woken;
 }
 
@@ -190,7 +217,7 @@ Task<Status> Setup::check_source() {
             code == ErrorCode::malformed || code == ErrorCode::message_too_large;
         co_return rejected(fmt::format(
             "broker {} cannot use the source {}: {}{}", destination_.services().node.id.value(),
-            mirror_.text(key::kSource), cluster.error().detail,
+            mirror_.source_text(), cluster.error().detail,
             was_closed ? " (if it needs TLS or a login, check security.protocol in --source-config)"
                        : ""));
     }
@@ -406,8 +433,7 @@ Task<Status> Setup::check_no_circle() {
 Task<Status> Setup::store() {
     const bool creates = command_.verb == "create";
     Items items{{MirrorChange::kDefinition, mirror_.values, command_.unset}};
-    const bool has_login = creates || !command_.login.empty() || !command_.source.empty() ||
-                           command_.set.contains(key::kRegistryUrl);
+    const bool has_login = changes_access(command_) || command_.set.contains(key::kRegistryUrl);
     if (has_login) items.push_back({MirrorChange::kLogin, mirror_.login_values()});
     MirrorChange::Item& definition = items.front();
     if (!creates) {

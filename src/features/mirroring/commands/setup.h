@@ -14,6 +14,7 @@ namespace ottla::mirroring {
 
 /// The definition that a command asks for. `fresh_id` is for a new mirror.
 Result<Definition> wanted_definition(const MetadataImage& image,
+                                     const Settings& configured,
                                      const client::MirrorCommand& command,
                                      const Uuid& fresh_id);
 

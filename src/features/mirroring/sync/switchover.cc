@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "base/printable.h"
@@ -22,6 +23,14 @@ Result<Topics> named_topics(const MetadataImage& image, const client::MirrorComm
         topics.push_back(image.topic(name));
     }
     return topics;
+}
+
+bool is_promoted(const MetadataImage& image, const client::MirrorCommand& command) {
+    if (command.all_topics)
+        return MirrorEntry(image, command.name).definition().contains(key::kFinished);
+    return std::ranges::all_of(command.topics, [&image](const std::string& name) {
+        return MirroredTopic(image, name).state == MirrorState::promoted;
+    });
 }
 
 Task<Result<Survey>> switch_over(Destination& destination,

@@ -16,6 +16,9 @@ using Topics = std::vector<metadata::TopicPtr>;
 /// The topics that a command names, also the promoted ones. An error if one is not the mirror's.
 Result<Topics> named_topics(const MetadataImage& image, const client::MirrorCommand& command);
 
+/// Whether a promotion of those topics would change nothing.
+bool is_promoted(const MetadataImage& image, const client::MirrorCommand& command);
+
 /// `before` has the ends to remember. It returns when the leaders that respond take records, with their new status.
 Task<Result<Survey>> switch_over(Destination& destination,
                                  const Definition& mirror,

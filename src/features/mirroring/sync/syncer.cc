@@ -104,6 +104,7 @@ Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegist
       topics_(destination, source_, mirror_, registry),
       schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_.login()),
       changed_(destination.runtime()),
+      round_ended_(destination.runtime()),
       background_(destination.runtime()) {}
 
 void Syncer::start() {
@@ -115,6 +116,16 @@ void Syncer::update(Definition mirror) {
     mirror_ = std::move(mirror);
     next_round_ = {};
     changed_.notify_all();
+}
+
+Task<> Syncer::refresh() {
+    constexpr Duration kTimeout = 3s;
+    const Instant began = destination_.now();
+    next_round_ = {};
+    changed_.notify_all();
+    while (last_round_ < began && destination_.now() < began + kTimeout &&
+           !background_.is_stopped())
+        (void)co_await background_.wait(round_ended_, began + kTimeout);
 }
 
 void Syncer::stop() {
@@ -149,7 +160,10 @@ Task<> Syncer::run() {
         }
         if (destination_.now() >= next_round_) {
             next_round_ = kNever;
+            const Instant began = destination_.now();
             co_await round();
+            last_round_ = began;
+            round_ended_.notify_all();
             next_round_ = std::min(next_round_, destination_.now() + mirror_.sync_interval);
         }
         const bool is_waiting = pending_ || topics_.has_pending();
@@ -392,13 +406,7 @@ Task<Status> Syncer::promote(client::MirrorCommand command) {
 
 Task<Status> Syncer::attempt(Promotion& promotion) {
     CO_TRY(Topics topics, named_topics(destination_.image(), promotion.command));
-    const bool is_done =
-        promotion.command.all_topics
-            ? mirror_.values.contains(key::kFinished)
-            : std::ranges::none_of(topics, [this](const auto& topic) {
-                  return MirroredTopic(destination_.image(), topic->name).is_read_only();
-              });
-    if (is_done) co_return Status();
+    if (is_promoted(destination_.image(), promotion.command)) co_return Status();
     const Status ready = co_await prepare(promotion.command, topics);
     last_obstacle_ = ready ? "" : ready.error().detail;
     if (!ready) co_return obstacle(last_obstacle_);

@@ -49,6 +49,8 @@ public:
     /// For one that connects like the current one.
     void update(Definition mirror);
     [[nodiscard]] const SyncState& state() const { return state_; }
+    /// Brings the state up to date, if the source responds within a few seconds.
+    Task<> refresh();
 
     /// One attempt. would_block: nothing was promoted, and the text names the obstacle.
     Task<Status> promote(client::MirrorCommand command);
@@ -104,12 +106,15 @@ private:
     std::optional<OffsetReading> pending_;
     /// When the source's ends were last read.
     Instant ends_read_at_ = kLongAgo;
+    /// When the last complete round began.
+    Instant last_round_ = kLongAgo;
     Instant next_round_;
     std::deque<std::shared_ptr<Promotion>> promotions_;
     /// By the topics that a command names.
     std::map<std::vector<std::string>, Standstill> standstills_;
     std::string last_obstacle_;
     Event changed_;
+    Event round_ended_;
     Background background_;
 };
 
