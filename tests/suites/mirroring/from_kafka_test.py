@@ -5,6 +5,9 @@ import concurrent.futures
 import contextlib
 import faulthandler
 import os
+import pathlib
+import subprocess
+import sys
 import threading
 import unittest
 
@@ -46,12 +49,6 @@ class Applications:
         goal = self.produced + 50
         wait_until(lambda: len(self.read) > goal, 180)
 
-    def consumer(self, group, topic):
-        own = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": topic == "output"}
-        consumer = kafka.Consumer(self.common | own | {"session.timeout.ms": 120_000})
-        consumer.subscribe([topic])
-        return contextlib.closing(consumer)
-
     def produce(self):
         producer = kafka.Producer(self.common | {"enable.idempotence": True, "compression.type": "lz4"})
         while not self.stopping.wait(0.02):
@@ -59,44 +56,22 @@ class Applications:
             self.produced += 1
         assert producer.flush(60) == 0
 
-    def leave_transaction_open(self):
-        producer = kafka.Producer(self.common | {"transactional.id": "copy"})
-        producer.init_transactions()
-        producer.begin_transaction()
-        producer.produce("output", "-1")
-        assert producer.flush(60) == 0
-
     def transform(self):
-        producer = kafka.Producer(self.common | {"transactional.id": "copy", "transaction.timeout.ms": 300_000})
-        producer.init_transactions()
-        with self.consumer("copy", "input") as consumer:
-            while not self.stopping.is_set():
-                batch = [one for one in consumer.consume(500, 0.2) if not one.error()]
-                # Every batch is aborted once.
-                commits = False
-                while batch and not self.attempt(producer, consumer, batch, commits):
-                    commits = True
-
-    @staticmethod
-    def attempt(producer, consumer, batch, commits):
-        producer.begin_transaction()
-        try:
-            for one in batch:
-                producer.produce("output", one.value(), one.key())
-            positions = consumer.position(consumer.assignment())
-            producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata())
-            producer.flush()
-            if commits:
-                producer.commit_transaction()
-                return True
-        except kafka.KafkaException as error:
-            if not error.args[0].txn_requires_abort():
-                raise
-        producer.abort_transaction()
-        return False
+        words = [sys.executable, "-B", pathlib.Path(__file__).with_name("transformer.py")]
+        words.append(self.common["bootstrap.servers"])
+        environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+        with subprocess.Popen(words, stdin=subprocess.PIPE, env=environment) as process:
+            try:
+                self.stopping.wait()
+                process.communicate(timeout=120)
+            finally:
+                process.kill()
+        assert process.returncode == 0
 
     def consume(self):
-        with self.consumer("readers", "output") as consumer:
+        own = {"group.id": "readers", "auto.offset.reset": "earliest", "session.timeout.ms": 120_000}
+        with contextlib.closing(kafka.Consumer(self.common | own)) as consumer:
+            consumer.subscribe(["output"])
             while not self.stopping.is_set():
                 self.read += [int(one.value()) for one in consumer.consume(500, 0.2) if not one.error()]
 
@@ -122,10 +97,8 @@ class FromKafka(unittest.TestCase):
                 steps.run(2)
                 applications.progress()
                 new.nodes[0].restart("kill")
-            # librdkafka can hang when its coordinator restarts (docs/CLIENTS.md), so the clients go down with Kafka.
-            applications.leave_transaction_open()
-            old.restart("kill")
-            with applications.running(old):
+                applications.progress()
+                old.restart("kill")
                 for node in new.nodes[1:]:
                     applications.progress()
                     node.restart("kill")
