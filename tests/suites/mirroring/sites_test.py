@@ -162,12 +162,17 @@ class Limits(unittest.TestCase):
             self.assertGreater(time.monotonic() - began, 4)
 
     def test_ten_thousand_partitions_stay_within_the_budget(self):
+        """ottla.memory.bytes covers the buffers. The source shows what these partitions take without a mirror."""
         budget = 128 << 20
-        with Broker() as source, Broker(f"ottla.memory.bytes={budget}", "ottla.shards=2") as copy:
-            lines = "".join(f"{key}={'x' * 8000}\n" for key in range(4000))
+        settings = f"ottla.memory.bytes={budget}", "ottla.shards=2"
+        with Broker(*settings) as source, Broker(*settings) as copy:
             for index in range(10):
                 do(source, f"topic create t{index} --partitions 1000")
+            empty = loaded = resident_bytes(source)
+            lines = "".join(f"{key}={'x' * 8000}\n" for key in range(4000))
+            for index in range(10):
                 do(source, f"produce t{index} --key-separator =", lines)
+                loaded = max(loaded, resident_bytes(source))
             create(copy, source, "--timeout-ms 100000")
             do(copy, "mirror alter m --unset sync.interval.ms")
             samples = []
@@ -178,6 +183,6 @@ class Limits(unittest.TestCase):
 
             wait_until(is_copied, 300)
             self.assertEqual(sum(row["log_end"] for row in rows(copy, "mirror describe m")), 40_000)
-            print(f"at most {max(samples) >> 20} MiB resident")
-            # The budget is half of what a node may use.
-            self.assertLess(max(samples), 2 * budget)
+            print(f"MiB resident: {empty >> 20} empty, {loaded >> 20} produced to, {max(samples) >> 20} mirrored")
+            self.assertLess(max(samples) - empty, budget)
+            self.assertLess(max(samples) - loaded, 10_000 * 5 * 1024)

@@ -12,18 +12,17 @@ import tempfile
 
 COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4"}
 RELEASE = os.environ.get("OTTLA_OLD_RELEASE", list(COMMITS)[-1])
-COMMIT = COMMITS[RELEASE]
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")
 
 
-def build(program):
+def build(program, commit):
     """Without optimization or debug information, which is the fastest to compile."""
     git = ["git", "-c", "safe.directory=*", "-C", ROOT]
-    archive = subprocess.run([*git, "archive", COMMIT], stdout=subprocess.PIPE, check=False)
+    archive = subprocess.run([*git, "archive", commit], stdout=subprocess.PIPE, check=False)
     if archive.returncode != 0:
-        sys.exit(f"this clone lacks commit {COMMIT}: fetch the history, or set OTTLA_OLD to that release's program")
-    print(f"building {COMMIT} once, into {program}", flush=True)
+        sys.exit(f"this clone lacks commit {commit}: fetch the history, or set OTTLA_OLD to that release's program")
+    print(f"building {commit} once, into {program}", flush=True)
     with tempfile.TemporaryDirectory() as source:
         subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
         presets = pathlib.Path(source, "CMakePresets.json")
@@ -35,13 +34,13 @@ def build(program):
     os.replace(f"{program}.new", program)
 
 
-def program():
+def program(release=RELEASE):
     if given := os.environ.get("OTTLA_OLD"):
         return os.path.abspath(given)
-    cached = CACHE / f"ottla-{COMMIT}"
+    cached = CACHE / f"ottla-{COMMITS[release]}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(f"{cached}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not cached.exists():
-            build(cached)
+            build(cached, COMMITS[release])
     return str(cached)
