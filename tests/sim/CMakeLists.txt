@@ -19,7 +19,7 @@ ottla_units(ottla_simulator
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_move.cc workload_share.cc
     UNIT recovery_node.cc recovery_scenario.cc
-    UNIT mirror_scenario.cc mirror_sites.cc
+    UNIT mirror_gateway.cc mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc load_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc

@@ -11,6 +11,10 @@
 //      replaces no client's commit.
 //   7. After the faults, a partition is stopped for a true reason, or is like the source's.
 //   8. A failing source changes no ISR of the destination, and stalls no other topic there.
+//
+// An unclean election at the source weakens 2 and 7 to "the copy stops and keeps its records". One at
+// the destination weakens 3 until the records are copied again. A clock step makes tombstones expire
+// early, which weakens 7 for deleted keys. One lost disk in each cluster weakens nothing.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,6 +25,7 @@
 #include "client/mirrors.h"
 #include "client/offsets.h"
 #include "client/producer.h"
+#include "protocol/alter_partition_reassignments.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_records.h"
 #include "protocol/describe_producers.h"
@@ -50,31 +55,39 @@ std::map<std::string, std::string> latest_values(const Contents& contents) {
 }
 
 /// A pipeline reads "in" and writes "out" in transactions. "keyed" is compacted. The source deletes
-/// records of "trimmed" and "guarded", and the copy of the second is protected.
+/// records of "trimmed" and "guarded", and the copy of the second is protected. In some runs "lossy"
+/// has unclean elections at the source, and "fragile", with aborted transactions, at the destination.
 class MirrorRun {
 public:
     explicit MirrorRun(const ScenarioOptions& options)
         : sites_(options),
           runtime_(sites_.laptop.runtime(0)),
           source_(sites_.new_client(Site::source)),
-          copy_(sites_.new_client(Site::destination)) {}
+          copy_(sites_.new_client(Site::destination)),
+          has_unclean_topics_(sites_.random.below(5) < 2) {}
 
     ScenarioOutcome run() {
         sites_.settle();
         sites_.finish(set_up(), "the setup");
-        const bool spares_destination = sites_.random.below(4) == 0;
+        if (has_unclean_topics_) sites_.finish(set_up_unclean_topics(), "the unclean topics");
+        const bool spares_destination = !has_unclean_topics_ && sites_.random.below(4) == 0;
         const uint64_t ending = sites_.random.below(3);
         for (const char* const topic : {"keyed", "trimmed", "guarded"}) start(write_records(topic));
         start(run_pipeline());
         start(intrude());
-        runtime_.spawn(watch_records());
+        runtime_.spawn(watch_records("out"));
         runtime_.spawn(watch_offsets());
         if (spares_destination) start(watch_local_topic());
         // With the longest fault, this stays below the time after which offsets are stored ahead of their records.
         for (const Duration end = sites_.world.now() + 25s;
              sites_.world.now() < end && sites_.failure.empty();) {
             sites_.wait(static_cast<int64_t>(sites_.random.between(100, 6000)) * 1ms);
-            sites_.strike(spares_destination);
+            if (has_unclean_topics_ && sites_.random.below(3) == 0) {
+                sites_.provoke_unclean_election(sites_.random.below(2) == 0 ? Site::source
+                                                                            : Site::destination);
+            } else {
+                sites_.strike(spares_destination);
+            }
         }
         if (ending == 0) end_with_promotion();
         if (ending == 1) end_with_failover();
@@ -112,6 +125,8 @@ private:
             Result<Json> report = co_await client::run_mirror_command(client, wanted);
             if (const auto obstacle = report ? report->text("obstacle") : std::nullopt)
                 report = fail(ErrorCode::would_block, *obstacle);
+            expect(report || !report.error().detail.contains("lack records"), 5,
+                   "a promotion has left records behind");
             if (report || wanted.verb == "create" || runtime_.now() > deadline) co_return report;
             co_await rest();
         }
@@ -179,6 +194,13 @@ private:
                                              {"segment.ms", "500"},
                                              {"delete.retention.ms", "2000"},
                                              {"min.cleanable.dirty.ratio", "0"}};
+        if (name == "lossy")
+            request.topics.back() = {
+                name,
+                -1,
+                -1,
+                {{0, {1, 2}}},
+                {{"unclean.leader.election.enable", "true"}, {"min.insync.replicas", "1"}}};
         CO_TRY(client::Connection* const connection, co_await client.any(in(10s)));
         CO_TRY_STATUS(co_await connection->call(std::move(request), in(10s)));
         Producer producer(client, {});
@@ -191,7 +213,7 @@ private:
             CO_TRY_STATUS(co_await create_topic(source_, topic));
         CO_TRY_STATUS(co_await create_topic(copy_, "local"));
         const MirrorCommand create{.verb = "create",
-                                   .source = MirrorSites::address(Site::source),
+                                   .source = sites_.source_address(),
                                    .set = {{"sync.interval.ms", "500"}}};
         CO_TRY_STATUS(co_await command(copy_, create));
         const std::vector<client::ConfigChange> protection{{"ottla.deletion.protection", "true"}};
@@ -203,7 +225,48 @@ private:
         co_await commit(source_, "moved", Offset{1});
         co_return Status();
     }
+    Task<Status> set_up_unclean_topics() {
+        for (const char* const topic : {"lossy", "fragile"})
+            CO_TRY_STATUS(co_await create_topic(source_, topic));
+        CO_TRY_STATUS(co_await runtime_.sleep_for(4s));
+        const std::vector<client::ConfigChange> changes{{"unclean.leader.election.enable", "true"},
+                                                        {"min.insync.replicas", "1"}};
+        CO_TRY_STATUS(co_await client::alter_configs(copy_, client::ConfigOf::topic, "fragile",
+                                                     changes, in(10s)));
+        protocol::AlterPartitionReassignmentsRequest request;
+        request.topics.push_back({"fragile", {{0, std::vector<int32_t>{4, 5}}}});
+        CO_TRY(client::Connection* const connection, co_await copy_.any(in(10s)));
+        CO_TRY_STATUS(co_await connection->call(std::move(request), in(10s)));
+        start(write_lossy());
+        start(write_fragile());
+        runtime_.spawn(watch_records("lossy"));
+        co_return Status();
+    }
 
+    /// Each value is sent once, so it has at most one offset.
+    Task<Status> write_lossy() {
+        for (Client& client = sites_.new_client(Site::source); is_working_;) {
+            Producer producer(client, {.is_idempotent = false, .max_retries = 0});
+            const std::string value = std::to_string(serial_ + 1);
+            const Result<Offset> offset = co_await append(producer, "lossy", 1s);
+            if (offset) lossy_offsets_[value] = *offset;
+            if (!offset) client.forget("lossy");
+            co_await rest();
+        }
+        co_return Status();
+    }
+    Task<Status> write_fragile() {
+        Client& client = sites_.new_client(Site::source);
+        for (Status ended; is_working_ || !ended;) {
+            co_await rest();
+            // It aborts the transaction of the one before.
+            Producer producer(client, {.request_timeout = 2s, .transactional_id = "fragile"});
+            const Result<Offset> written = co_await append(producer, "fragile", 5s);
+            ended = fail(ErrorCode::cancelled);
+            if (written && sites_.random.below(2) == 0) ended = co_await producer.commit(in(5s));
+        }
+        co_return Status();
+    }
     Task<Status> write_records(std::string topic) {
         Client& client = sites_.new_client(Site::source);
         Producer producer(client, {.request_timeout = 2s});
@@ -259,13 +322,13 @@ private:
         }
         co_return Status();
     }
-    Task<> watch_records() {
-        client::Consumer consumer(sites_.new_client(Site::destination), "out");
+    Task<> watch_records(std::string topic) {
+        client::Consumer consumer(sites_.new_client(Site::destination), topic);
         consumer.assign({{0, Offset{0}}});
         while (!is_switching_) {
             const auto records = co_await consumer.poll(500ms);
             for (const auto& one : records.value_or(std::vector<client::ConsumedRecord>()))
-                seen_[one.offset] = {"", one.value};
+                seen_[topic][one.offset] = {"", one.value};
             co_await rest();
         }
     }
@@ -305,18 +368,25 @@ private:
             co_await rest();
         }
     }
+    /// Empty if there is none.
+    Task<Result<std::string>> under_replicated_topic(Client& client) {
+        CO_TRY(client::Connection* const connection, co_await client.any(in(5s)));
+        protocol::MetadataRequest request;
+        request.topics.reset();
+        CO_TRY(const auto response, co_await connection->call(std::move(request), in(5s)));
+        for (const auto& topic : response.topics) {
+            const auto& partition = topic.partitions.at(0);
+            if (partition.isr_nodes.size() < partition.replica_nodes.size()) co_return *topic.name;
+        }
+        co_return std::string();
+    }
     Task<Status> watch_local_topic() {
         Client& client = sites_.new_client(Site::destination);
         for (Producer producer(client, {}); is_working_;) {
             const Result<Offset> appended = co_await append(producer, "local", 1s);
             expect(appended.has_value(), 8, "a local topic stalls");
-            CO_TRY(client::Connection* const connection, co_await client.any(in(5s)));
-            protocol::MetadataRequest request;
-            request.topics.reset();
-            CO_TRY(const auto response, co_await connection->call(std::move(request), in(5s)));
-            for (const auto& topic : response.topics)
-                expect(topic.partitions.at(0).isr_nodes.size() == MirrorSites::kNodes, 8,
-                       "the ISR of " + *topic.name + " has shrunk");
+            CO_TRY(const std::string topic, co_await under_replicated_topic(client));
+            expect(topic.empty(), 8, "the ISR of " + topic + " has shrunk");
             co_await rest();
         }
         co_return Status();
@@ -330,8 +400,7 @@ private:
             CO_TRY(Contents theirs, co_await read_all(source_, topic));
             expect(std::ranges::includes(theirs, ours), 1,
                    topic + " has a record that the source has not committed");
-            expect(topic != "out" || std::ranges::includes(ours, seen_), 3,
-                   "a record that was read is gone");
+            expect(std::ranges::includes(ours, seen_[topic]), 3, "a record that was read is gone");
             expect(invariant == 0 || theirs.lower_bound(end) == theirs.end(), invariant,
                    topic + " ends before the source");
             theirs.erase(theirs.lower_bound(end), theirs.end());
@@ -340,7 +409,56 @@ private:
         (void)co_await check_offsets(copy_);
         co_return Status();
     }
+    Task<Status> compare_lossy() {
+        CO_TRY(const Contents theirs, co_await read_all(source_, "lossy"));
+        const bool has_lost = std::ranges::any_of(lossy_offsets_, [&theirs](const auto& one) {
+            return !theirs.contains(one.second) || theirs.at(one.second).second != one.first;
+        });
+        // Equal ends do not show that the logs have been compared.
+        for (const Instant deadline = in(60s);;) {
+            CO_TRY(const Json row, co_await await_copy(source_, copy_, "lossy"));
+            CO_TRY(const Contents ours, co_await read_all(copy_, "lossy"));
+            for (const auto& [offset, record] : ours)
+                expect(lossy_offsets_.try_emplace(*record.second, offset).first->second == offset,
+                       1, "lossy has a record at another offset than the source gave it");
+            expect(std::ranges::includes(ours, seen_["lossy"]), 3,
+                   "the copy has followed an unclean election");
+            const bool has_reason = has_lost || !std::ranges::includes(theirs, ours);
+            if (row.text("state") == "stopped" ? has_reason : ours == theirs) co_return Status();
+            expect(
+                runtime_.now() < deadline, 7,
+                fmt::format("lossy should not be {}: {}", *row.text("state"), *row.text("reason")));
+            co_await rest();
+        }
+    }
+    Task<Status> compare_fragile() {
+        CO_TRY(const Json row, co_await await_copy(source_, copy_, "fragile"));
+        expect(row.text("state") != "stopped", 7, "fragile is stopped: " + *row.text("reason"));
+        CO_TRY(const Contents ours, co_await read_all(copy_, "fragile"));
+        CO_TRY(const Contents theirs, co_await read_all(source_, "fragile"));
+        expect(ours == theirs, 7, "fragile differs from the source");
+        co_return Status();
+    }
+    /// Gaps must not keep a follower out.
+    Task<Status> await_full_isrs() {
+        for (const Instant deadline = in(90s);;) {
+            const Result<std::string> topic = co_await under_replicated_topic(copy_);
+            if (topic && topic->empty()) co_return Status();
+            expect(runtime_.now() < deadline, 7,
+                   "a replica stays out of the ISR of " + topic.value_or("some topic"));
+            co_await rest();
+        }
+    }
+    void compare_keys(const Contents& copied) {
+        const auto ours = latest_values(copied);
+        const auto theirs = latest_values(written_["keyed"]);
+        expect(sites_.has_stepped_clock ? std::ranges::includes(ours, theirs) : ours == theirs, 7,
+               "a key has another value than at the source");
+    }
     Task<Status> compare_others() {
+        CO_TRY_STATUS(co_await await_full_isrs());
+        if (has_unclean_topics_) CO_TRY_STATUS(co_await compare_lossy());
+        if (has_unclean_topics_) CO_TRY_STATUS(co_await compare_fragile());
         for (const std::string topic : {"keyed", "trimmed", "guarded"}) {
             CO_TRY(const Json row, co_await await_copy(source_, copy_, topic));
             const std::string reason = *row.text("reason");
@@ -352,9 +470,7 @@ private:
             const Contents& all = written_[topic];
             expect(std::ranges::includes(all, ours), 1,
                    topic + " has a record that was not written");
-            if (topic == "keyed")
-                expect(is_stopped || latest_values(ours) == latest_values(all), 7,
-                       "a key has another value than at the source");
+            if (topic == "keyed" && !is_stopped) compare_keys(ours);
             if (topic != "keyed")
                 expect(std::ranges::includes(ours, theirs), 2,
                        topic + " lacks a record of the source");
@@ -437,6 +553,7 @@ private:
         // Other replicas lead, and must have the same.
         for (size_t i = 0; i < MirrorSites::kNodes; ++i) {
             sites_.finish(compare_pipeline(0), "reading the pipeline");
+            if (has_unclean_topics_) sites_.finish(compare_fragile(), "reading fragile");
             sites_.node(Site::destination, i).stop();
             sites_.wait(3s);
             sites_.node(Site::destination, i).start();
@@ -478,9 +595,12 @@ private:
     Runtime& runtime_;
     Client& source_;
     Client& copy_;
+    const bool has_unclean_topics_;
     std::map<std::string, Contents> written_;
-    /// What a consumer of the copy has read of "out".
-    Contents seen_;
+    /// What consumers of the copy have read.
+    std::map<std::string, Contents> seen_;
+    /// By value.
+    std::map<std::string, Offset> lossy_offsets_;
     /// For each offset that the pipeline commits, its last output.
     std::map<Offset, Offset> outputs_;
     uint64_t serial_ = 0;

@@ -5,9 +5,32 @@
 
 #include <algorithm>
 
+#include "base/properties.h"
+#include "records/batch.h"
+
 namespace ottla::sim {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+/// In the first batch of "out".
+void flip_a_bit(SimDisk& disk) {
+    const std::string path = "/data/out-0/00000000000000000000.log";
+    if (disk.contents(path).value_or("").size() > kBatchHeaderBytes)
+        disk.flip_bit(path, kBatchHeaderBytes, 1);
+}
+
+/// The operator confirms the loss, or the node would not start.
+void lose_disk(RecoveryNode& node) {
+    const std::string meta =
+        node.process().machine().disk().contents("/data/meta.properties").value();
+    node.set("ottla.lost.directories",
+             trimmed_property(parse_properties(meta).value(), "directory.id"));
+    node.replace_disk({});
+}
+
+}  // namespace
 
 MirrorSites::MirrorSites(const ScenarioOptions& options)
     : world(WorldOptions{.seed = options.seed, .shuffle = true, .verbose = options.verbose}),
@@ -16,6 +39,7 @@ MirrorSites::MirrorSites(const ScenarioOptions& options)
     laptop.start();
     const Duration distance = static_cast<int64_t>(random.below(40)) * 1ms;
     const bool has_sessions = random.below(3) != 0;
+    const bool has_gateways = random.below(3) == 0;
     for (size_t i = 0; i < 2 * kNodes; ++i) {
         RecoveryNode& one =
             nodes_.emplace_back(world, static_cast<int32_t>(i + 1), true, options.bug);
@@ -35,6 +59,8 @@ MirrorSites::MirrorSites(const ScenarioOptions& options)
         one.set("log.cleaner.backoff.ms", "500");
         one.set("log.cleaner.dedupe.buffer.size", "4194304");
         one.start();
+        if (is_source && has_gateways)
+            gateways_.push_back(&one.process().machine().add_process("gateway", 1));
     }
     for (size_t i = 0; i < kNodes * kNodes; ++i) {
         world.network().set_distance(host(Site::source, i / kNodes),
@@ -44,12 +70,22 @@ MirrorSites::MirrorSites(const ScenarioOptions& options)
     }
 }
 
+MirrorSites::~MirrorSites() {
+    laptop.kill();
+    for (Process* const gateway : gateways_) gateway->kill();
+}
+
 std::string MirrorSites::host(Site site, size_t index) {
     return fmt::format("node-{}", (static_cast<size_t>(site) * kNodes) + index + 1);
 }
 
 std::string MirrorSites::address(Site site) {
     return fmt::format("{},{},{}", host(site, 0), host(site, 1), host(site, 2));
+}
+
+std::string MirrorSites::source_address() const {
+    if (gateways_.empty()) return address(Site::source);
+    return fmt::format("node-1:{0},node-2:{0},node-3:{0}", kGatewayPort);
 }
 
 client::Client& MirrorSites::new_client(Site site) {
@@ -64,6 +100,10 @@ void MirrorSites::wait(Duration span) {
     for (const Duration end = world.now() + span; world.now() < end && failure.empty();) {
         world.run_for(std::min<Duration>(100ms, end - world.now()));
         for (RecoveryNode& one : nodes_) one.supervise();
+        for (Process* const gateway : gateways_) {
+            if (!gateway->is_running() && gateway->machine().has_power())
+                start_gateway(*gateway, gateway_faults_);
+        }
         while (!undos_.empty() && undos_.begin()->first <= world.now())
             undos_.extract(undos_.begin()).mapped()();
     }
@@ -86,13 +126,15 @@ void MirrorSites::undo_after(Duration span, std::function<void()> undo) {
     undos_.emplace(world.now() + span, std::move(undo));
 }
 
+void MirrorSites::block(const std::string& from, const std::string& to, Duration span) {
+    if (from == to) return;
+    world.network().block(from, to);
+    undo_after(span, [this, from, to] { world.network().unblock(from, to); });
+}
+
 void MirrorSites::cut(const std::string& one, const std::string& other, Duration span) {
-    if (one == other) return;
-    world.network().block_both(one, other);
-    undo_after(span, [this, one, other] {
-        world.network().unblock(one, other);
-        world.network().unblock(other, one);
-    });
+    block(one, other, span);
+    block(other, one, span);
 }
 
 void MirrorSites::cut_off(size_t index, Duration span) {
@@ -101,37 +143,111 @@ void MirrorSites::cut_off(size_t index, Duration span) {
 }
 
 void MirrorSites::strike(bool spares_destination) {
-    constexpr std::array<std::string_view, 10> kFaults{
-        "kill",  "power cut", "blackout",  "pause",    "isolation",
-        "reset", "slow disk", "full disk", "cut link", "slow link"};
+    constexpr std::string_view kFaults[] = {
+        "kill",       "power cut",          "blackout",      "pause",     "stop",
+        "clock step", "slow disk",          "hung disk",     "full disk", "disk errors",
+        "lost disk",  "flipped bit",        "isolation",     "deafness",  "muteness",
+        "reset",      "held connection",    "late requests", "cut link",  "cut link",
+        "slow link",  "truncated responses"};
     const Site site = spares_destination || random.below(2) == 0 ? Site::source : Site::destination;
-    const size_t index = random.below(kNodes);
-    const Duration span = static_cast<int64_t>(random.between(50, 12'000)) * 1ms;
-    const std::string_view fault = kFaults.at(random.below(kFaults.size()));
-    world.note(fmt::format("fault: {} of {} for {} ms", fault, host(site, index), span / 1ms));
-    Process& process = node(site, index).process();
-    SimDisk& disk = process.machine().disk();
-    if (fault == "kill") node(site, index).kill();
-    if (fault == "pause" && process.is_running() && !process.is_paused()) process.pause();
-    if (fault == "reset") world.network().reset_connections(host(site, index));
-    if (fault == "slow disk") disk.faults.slow_operation = 300'000;
-    if (fault == "full disk") disk.set_capacity(0);
-    if (fault == "cut link") cut_off(index, span);
-    for (size_t i = 0; i < kNodes; ++i) {
-        if (fault == "blackout" || (fault == "power cut" && i == index)) node(site, i).cut_power();
-        if (fault == "isolation") cut(host(site, index), host(site, i), span);
-        if (fault == "slow link")
-            world.network().slow(host(Site::source, index), host(Site::destination, i), span / 4);
+    const Fault fault{kFaults[random.below(std::size(kFaults))], site, random.below(kNodes),
+                      static_cast<int64_t>(random.between(50, 12'000)) * 1ms};
+    const bool loses_copy =
+        fault.name == "disk errors" || fault.name == "lost disk" || fault.name == "flipped bit";
+    if (loses_copy && std::exchange(has_lost_copy_.at(static_cast<size_t>(site)), true)) return;
+    world.note(fmt::format("fault: {} of {} for {} ms", fault.name, host(site, fault.index),
+                           fault.span / 1ms));
+    strike_disk(fault);
+    strike_network(fault);
+    strike_process(fault);
+}
+
+void MirrorSites::strike_process(const Fault& fault) {
+    RecoveryNode& target = node(fault.site, fault.index);
+    Process& process = target.process();
+    const bool is_awake = process.is_running() && !process.is_paused();
+    if (fault.name == "kill") target.kill();
+    if (fault.name == "power cut") target.cut_power();
+    if (fault.name == "pause" && is_awake) process.pause();
+    if (fault.name == "stop" && is_awake) target.stop();
+    if (fault.name == "clock step") {
+        process.machine().clock().stepped_milliseconds +=
+            static_cast<int64_t>(random.below(120'000)) - 60'000;
+        has_stepped_clock = true;
     }
-    undo_after(span, [this, site, index, &process, &disk] {
+    for (size_t i = 0; i < kNodes && fault.name == "blackout"; ++i) node(fault.site, i).cut_power();
+    undo_after(fault.span, [this, fault, &process] {
         if (process.is_paused()) process.resume();
-        disk.faults.slow_operation = 0;
-        disk.set_capacity(uint64_t{1} << 40U);
         for (size_t i = 0; i < kNodes; ++i) {
-            node(site, i).start();
-            world.network().slow(host(Site::source, index), host(Site::destination, i), {});
+            if (i == fault.index || fault.name == "blackout") node(fault.site, i).start();
         }
     });
+}
+
+void MirrorSites::strike_disk(const Fault& fault) {
+    RecoveryNode& target = node(fault.site, fault.index);
+    SimDisk& disk = target.process().machine().disk();
+    if (fault.name == "slow disk") disk.faults.slow_operation = 300'000;
+    if (fault.name == "hung disk") disk.faults = {.slow_by = fault.span / 2, .slow_under = "/data"};
+    if (fault.name == "full disk") disk.set_capacity(0);
+    if (fault.name == "disk errors")
+        disk.faults = {.write_error = 5'000, .read_error = 5'000, .sync_error = 20'000};
+    if (fault.name == "lost disk") lose_disk(target);
+    if (fault.name == "flipped bit") flip_a_bit(disk);
+    undo_after(fault.span, [fault, &target, &disk] {
+        disk.faults = {};
+        disk.set_capacity(uint64_t{1} << 40U);
+        // A directory that went offline comes back with the next start.
+        if (fault.name == "disk errors") target.kill();
+    });
+}
+
+void MirrorSites::strike_network(const Fault& fault) {
+    Network& network = world.network();
+    const std::string target = host(fault.site, fault.index);
+    if (fault.name == "reset") network.reset_connections(target);
+    if (fault.name == "held connection") network.hold_a_connection(target, fault.span);
+    if (fault.name == "cut link") cut_off(fault.index, fault.span);
+    if (fault.name == "truncated responses") gateway_faults_.truncates = true;
+    if (fault.name == "late requests") {
+        // The first two carry a mirror's changes, and its surveys and commits.
+        constexpr std::array kKeys{protocol::ApiKey::incremental_alter_configs,
+                                   protocol::ApiKey::describe_cluster,
+                                   protocol::ApiKey::alter_partition};
+        network.faults.late = {
+            .api_key = static_cast<int16_t>(kKeys.at(random.below(kKeys.size()))),
+            .chance = 600'000,
+            .max_delay = fault.span,
+            .reset = 500'000,
+            .sender = target};
+    }
+    for (size_t i = 0; i < kNodes; ++i) {
+        const std::string peer = host(fault.site, i);
+        if (fault.name == "isolation" || fault.name == "muteness") block(target, peer, fault.span);
+        if (fault.name == "isolation" || fault.name == "deafness") block(peer, target, fault.span);
+        if (fault.name == "slow link")
+            network.slow(host(Site::source, fault.index), host(Site::destination, i),
+                         fault.span / 4);
+    }
+    undo_after(fault.span, [this, fault, &network] {
+        if (fault.name == "truncated responses") gateway_faults_.truncates = false;
+        if (fault.name == "late requests") network.faults.late = {};
+        for (size_t i = 0; i < kNodes; ++i)
+            network.slow(host(Site::source, fault.index), host(Site::destination, i), {});
+    });
+}
+
+void MirrorSites::provoke_unclean_election(Site site) {
+    const size_t index = random.below(2);
+    world.note("fault: unclean election of " + host(site, index));
+    RecoveryNode& behind = node(site, index);
+    RecoveryNode& ahead = node(site, 1 - index);
+    behind.kill();
+    undo_after(5s, [&behind, &ahead] {
+        ahead.kill();
+        behind.start();
+    });
+    undo_after(12s, [&ahead] { ahead.start(); });
 }
 
 void MirrorSites::settle() {
