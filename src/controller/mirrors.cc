@@ -277,6 +277,7 @@ private:
         if (before.is_read_only() && before.mirror == change_.mirror) return {};
         TRY_STATUS(metadata::check_not_mirrored(image_, item.name, "be adopted"));
         attach(item, topic->id);
+        apply(item.name, item);
         // Nothing says since when the topic lacks the source's tombstones.
         put(entry_.resource(topic->id), key::kCompleteAt, {});
         put(entry_.resource(topic->id), key::kAdoptedAt, std::to_string(now_.value()));

@@ -100,7 +100,7 @@ class Mirror(unittest.TestCase):
         do(self.copy, "config alter topic t --set ottla.deletion.protection=true")
         trim(self.source, "t", 2)
         do(self.source, "config alter topic t --set retention.ms=600000 --set segment.ms=99999")
-        wait_until(lambda: "shorter retention" in notes(self.copy))
+        wait_until(lambda: "follows no shorter retention" in notes(self.copy))
         self.assertEqual(setting(self.copy, "t", "segment.ms"), "99999")
         self.assertEqual(records(self.copy, "t", "%v"), list("abc"))
         do(self.copy, "config alter topic t --set ottla.deletion.protection=false")
@@ -143,6 +143,20 @@ class Mirror(unittest.TestCase):
         wait_for(self.copy, "t", reason="are not here")
         self.assertIn("are not here", failure(self.copy, "mirror promote m --all-topics --execute"))
         self.assertIn(b"are not here", cli(self.copy, "mirror", "delete", "m").stderr)
+
+    def test_the_way_back_after_mistakes_at_the_source(self):
+        do(self.source, "topic create u")
+        create(self.copy, self.source)
+        wait_for(self.copy, "t", log_end=3)
+        do(self.copy, "mirror failover m --all-topics --execute")
+        trim(self.source, "t", 2)
+        do(self.source, "config alter topic t --set retention.ms=36000000")
+        do(self.source, "topic delete u")
+        do(self.source, "topic create u")
+        wait_until(lambda: "another topic of this name" in notes(self.copy))
+        line = f"mirror create m --source {self.copy.address} --adopt --set sync.interval.ms=3600000"
+        self.assertIn(b"t-0 starts 2 offset(s) later", cli(self.source, *line.split()).stderr)
+        self.assertEqual(setting(self.source, "t", "retention.ms"), setting(self.copy, "t", "retention.ms"))
 
     def test_two_clusters_cannot_mirror_each_others_topic(self):
         create(self.copy, self.source)

@@ -42,6 +42,11 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
         if (!warning)
             return bad_mirror_source(
                 origin, warning.error().detail + "; only a client's properties belong here");
+        if (key == "sasl.jaas.config" && value.starts_with("${"))
+            return bad_mirror_source(origin,
+                                     key + " names a provider that is not in config.providers");
+        if (key == "sasl.jaas.config" && find_property(properties, "security.protocol") == nullptr)
+            return bad_mirror_source(origin, key + " has no effect without security.protocol");
         if (!warning->empty()) into.warnings.push_back(origin + ": " + *warning);
     }
     const auto address =
@@ -66,6 +71,9 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
 }  // namespace
 
 Result<std::string> read_mirror_address(std::string_view servers) {
+    if (servers.contains('@'))
+        return fail(ErrorCode::invalid_argument,
+                    "the source's address must not contain a login: use sasl.jaas.config");
     SessionOptions source;
     TRY_STATUS(source.set_bootstrap(servers));
     std::string address;

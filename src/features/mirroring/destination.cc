@@ -80,6 +80,16 @@ Task<Survey> Destination::survey(std::string mirror, Duration timeout) {
     co_return survey;
 }
 
+Task<Status> Destination::check_configured(std::string mirror) {
+    std::vector<Task<Result<Buffer>>> calls;
+    for (const metadata::Broker* const broker : image().live_brokers())
+        calls.push_back(call(surveys_, broker->id, kConfiguredCall,
+                             Buffer::copy_of(std::string_view(mirror)), std::chrono::seconds(3)));
+    const auto responses = co_await when_all(runtime(), std::move(calls));
+    for (const Result<Buffer>& response : responses) CO_TRY_STATUS(response);
+    co_return Status();
+}
+
 Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordinator,
                                                                  CommitRequest request) {
     if (syncing_broker(image()) != services_.node.id)

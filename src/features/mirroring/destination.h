@@ -43,6 +43,8 @@ public:
                                                       Items items);
     /// Without the partitions whose leader does not respond in time. The others have this broker's metadata.
     Task<Survey> survey(std::string mirror, Duration timeout = std::chrono::seconds(3));
+    /// Whether every running broker has the mirror's source in its configuration.
+    Task<Status> check_configured(std::string mirror);
     /// A result for each group.
     Task<std::map<std::string, CommitResult>> commit(std::string mirror,
                                                      std::vector<broker::MirroredGroup> groups);

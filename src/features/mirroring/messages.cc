@@ -19,7 +19,7 @@ void fields(auto& io, CommitRequest& m) { io(m.mirror, m.metadata_end, m.sequenc
 void fields(auto& io, CommitResult& m) { io(m.has_moved, m.error); }
 void fields(auto& io, PartitionStatus& m) {
     io(m.key, m.epoch, m.epoch_start, m.high_watermark, m.reached, m.source_end, m.current_at,
-       m.confirmed_at, m.complete_at, m.missed, m.is_stopped, m.reason);
+       m.confirmed_at, m.complete_at, m.missed, m.is_stopped, m.reason, m.only_at_source);
 }
 
 struct FieldWriter {

@@ -18,6 +18,8 @@ using broker::PartitionKey;
 
 inline constexpr std::string_view kSurveyCall = "MirrorSurvey";
 inline constexpr std::string_view kCommitCall = "MirrorCommit";
+/// Fails unless the broker's configuration has the source of the mirror that it names.
+inline constexpr std::string_view kConfiguredCall = "MirrorConfigured";
 /// A command that another broker passes on to the one that runs the periodic work.
 inline constexpr std::string_view kCommandCall = "MirrorCommand";
 
@@ -41,6 +43,8 @@ struct PartitionStatus {
     int64_t missed = 0;
     bool is_stopped = false;
     std::string reason;
+    /// How many offsets the source has before the local log start.
+    int64_t only_at_source = 0;
 
     /// A copy that is current is confirmed only with each poll, which is not shown as lag.
     [[nodiscard]] int64_t lag_seconds(Instant now) const {

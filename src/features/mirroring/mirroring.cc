@@ -163,7 +163,14 @@ private:
             co_return fail(ErrorCode::broker_not_available, "this broker is stopping");
         if (call.name == kSurveyCall) co_return co_await survey(call.params);
         if (call.name == kCommitCall) co_return co_await commit(call.params);
+        if (call.name == kConfiguredCall) co_return check_configured(call.params.text());
         co_return co_await commands_.serve(std::move(call));
+    }
+
+    [[nodiscard]] Result<Buffer> check_configured(std::string_view name) const {
+        const Definition without_address{std::string(name), {}, "{}"};
+        TRY_STATUS(without_address.access(services_.node.settings));
+        return Buffer();
     }
 
     Task<Result<Buffer>> survey(const Buffer& params) {
@@ -303,8 +310,8 @@ std::unique_ptr<broker::Feature> make_mirroring(server::Frontend& frontend,
                                                 broker::SchemaRegistry& registry,
                                                 web::ForwardedCalls& forwarded) {
     auto feature = std::make_unique<Mirroring>(frontend, offsets, registry);
-    for (const std::string_view name :
-         {client::kDescribeMirrors, client::kAlterMirrors, kSurveyCall, kCommitCall, kCommandCall})
+    for (const std::string_view name : {client::kDescribeMirrors, client::kAlterMirrors,
+                                        kSurveyCall, kCommitCall, kConfiguredCall, kCommandCall})
         forwarded.add(name, *feature);
     return feature;
 }

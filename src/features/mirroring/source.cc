@@ -82,6 +82,8 @@ Result<SourceLeader> SourceMetadata::leader_of(const TopicPartition& partition) 
 Source::Source(const broker::Services& services, const Definition& definition)
     : runtime_(services.ports.runtime) {
     status_ = configure(services, definition);
+    if (!status_)
+        status_.error().detail += fmt::format(" (on broker {})", services.node.id.value());
 }
 
 Status Source::configure(const broker::Services& services, const Definition& definition) {

@@ -12,7 +12,7 @@ import types
 import unittest
 
 from harness import OTTLA, Broker, free_port, run
-from local_cluster import wait_until
+from local_cluster import LocalCluster, wait_until
 from mirrors import create, do, failure, notes, rows, wait_for
 from registry_client import avro, with_listeners
 
@@ -156,11 +156,22 @@ class Logins(unittest.TestCase):
         do(self.source, "produce t", "b\n")
         wait_for(self.copy, "t", log_end=2)
 
+    def test_create_names_a_broker_without_the_configuration(self):
+        cluster = LocalCluster()
+        for node in cluster.nodes[:2]:
+            node.overrides.append(f"ottla.mirror.m.bootstrap.servers={self.source.address}")
+        with cluster:
+            wait_until(lambda: len(rows(cluster.nodes[0], "broker list")) == 3)
+            self.assertIn("broker 3", failure(cluster.nodes[0], "mirror create m"))
+
     def test_a_mistake_in_the_configuration_is_named(self):
         for line, why in (
             ("n.security.protocol=SSL", "bootstrap.servers too"),
             ("m.security.protocl=SSL", "did you mean security.protocol"),
             ("m.security.protocol=TLS", "must be PLAINTEXT"),
+            ("m.sasl.jaas.config=${file:secrets:jaas}", "not in config.providers"),
+            ("m.sasl.jaas.config=Module required;", "without security.protocol"),
+            ("n.bootstrap.servers=user:password@127.0.0.1:1", "must not contain a login"),
             ("m.topics.include=t", "only a client's properties"),
         ):
             file = self.file(f"ottla.mirror.m.bootstrap.servers={self.source.address}", f"ottla.mirror.{line}")

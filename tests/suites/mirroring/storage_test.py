@@ -10,7 +10,7 @@ import unittest
 import tiered
 from disk_full_test import MEBIBYTE, SIZE, small_disk
 from harness import Broker
-from mirrors import create, do, records, wait_for
+from mirrors import create, do, failure, records, wait_for
 
 
 class Storage(unittest.TestCase):
@@ -35,6 +35,23 @@ class Storage(unittest.TestCase):
         for target in (copy, plain):
             do(target, "mirror promote m t --execute")
             self.assertEqual(records(target, "t"), records(source, "t"))
+
+    def test_records_that_are_only_in_the_store_are_compared(self):
+        (east, _), (west, _) = self.tiered_broker(), self.tiered_broker()
+        for topic in ("same", "other"):
+            tiered.create(east, topic)
+            tiered.produce(east, topic, "abc")
+        create(west, east)
+        for topic in ("same", "other"):
+            wait_for(west, topic, log_end=3)
+        do(west, "mirror failover m --all-topics --execute")
+        tiered.produce(east, "other", "x")
+        for topic in ("same", "other"):
+            tiered.produce(west, topic, "d")
+            tiered.wait_until_remote(east, topic)
+        self.assertIn("lacks: other.", failure(east, f"mirror create m --source {west.address} --adopt"))
+        wait_for(east, "other", state="stopped", reason="differs")
+        wait_for(east, "same", state="mirroring", log_end=4)
 
     def test_a_copy_waits_for_its_uploads_before_the_disk_is_full(self):
         source, _ = self.tiered_broker()

@@ -59,7 +59,9 @@ void note_losses(const MetadataImage& image,
                 .contains("compact"))
             compacted.insert(row.topic);
     }
-    const auto unknown = std::ranges::count(rows, -1, &PartitionRow::lag_seconds);
+    const auto unknown = std::ranges::count_if(rows, [](const PartitionRow& row) {
+        return (row.state == "promoted" ? row.lag : row.lag_seconds) < 0;
+    });
     report.note(unknown > 0
                     ? fmt::format("the lag of {} partition(s) is unknown", unknown)
                     : fmt::format("the lag is the last known one, up to {} s old", seconds + 1));
@@ -338,7 +340,8 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
         co_return fail(ErrorCode::not_coordinator, "another broker is taking over the mirror");
     const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
     Status promoted;
-    if (is_promoted(destination_.image(), command)) {
+    const bool is_repeated = is_promoted(destination_.image(), command);
+    if (is_repeated) {
         co_await syncer->refresh();
     } else {
         promoted = co_await syncer->promote(command);
@@ -360,8 +363,12 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
         report.set_obstacle("nothing was promoted: " + promoted.error().detail);
     if (!promoted && !command.executes)
         report.note("the promotion would wait: " + promoted.error().detail);
+    if (const auto unknown = std::ranges::count(rows, -1, &PartitionRow::lag);
+        is_repeated && unknown > 0)
+        report.note(fmt::format(
+            "{} partition(s) could not be checked for further records at the source", unknown));
     if (!report.has_obstacle())
-        report.note(std::string(command.executes ? kSwitchedNote : kPreviewNote));
+        report.note(std::string(command.executes || is_repeated ? kSwitchedNote : kPreviewNote));
     co_return Status();
 }
 

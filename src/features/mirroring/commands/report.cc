@@ -107,7 +107,11 @@ void Report::add_sync_state(const SyncState& state, Instant now) {
         out_.key("state").text(group.state).key("partitions").number(group.partitions);
         write_known(out_, "age_seconds",
                     group.read_at ? (now - *group.read_at) / std::chrono::seconds(1) : -1);
-        out_.key("reason").text(group.error).close('}');
+        const bool is_ahead = group.state == "ahead" && group.error.empty();
+        out_.key("reason")
+            .text(is_ahead ? "some partition of the mirror is paused, stopped or behind"
+                           : group.error)
+            .close('}');
     }
     out_.close(']');
     for (const auto& [subject, text] : state.problems) note(fmt::format("{}: {}", subject, text));
@@ -133,7 +137,10 @@ void Report::add_mirror(const Definition& mirror,
         lag_seconds = std::max(lag_seconds, row.lag_seconds);
     }
     write_known(mirrors_, "lag", lag);
-    write_known(mirrors_, "lag_seconds", lag_seconds);
+    const auto is_unknown = [](const PartitionRow& row) {
+        return row.state == "mirroring" && row.lag_seconds < 0;
+    };
+    write_known(mirrors_, "lag_seconds", std::ranges::any_of(rows, is_unknown) ? -1 : lag_seconds);
     mirrors_.key("state").text(overall).key("problems").number(problems).close('}');
 }
 

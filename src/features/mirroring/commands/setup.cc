@@ -181,7 +181,9 @@ Task<Status> Setup::run(Background& background) {
         if (!adopted)
             report_.set_obstacle(
                 fmt::format("mirror {} runs, but {}", mirror_.name, adopted.error().detail));
-        (void)co_await destination_.survey(mirror_.name);
+        const Survey survey = co_await destination_.survey(mirror_.name);
+        for (std::string& note : notes_on_older_records(destination_.image(), mirror_.name, survey))
+            report_.note(std::move(note));
     }
     report_topics();
     report_.note(command_.executes ? fmt::format("mirror {} was {}", mirror_.name,
@@ -209,6 +211,8 @@ Task<Status> Setup::check_in_time() {
 }
 
 Task<Status> Setup::check_source() {
+    if (changes_access(command_) && mirror_.text(key::kSource).empty())
+        CO_TRY_STATUS(co_await destination_.check_configured(mirror_.name));
     Result<SourceMetadata> cluster = co_await source_.metadata();
     if (!cluster) {
         const ErrorCode code = cluster.error().code;
@@ -230,7 +234,7 @@ Task<Status> Setup::check_source() {
     CO_TRY_STATUS(co_await check_acls());
     CO_TRY_STATUS(co_await check_schemas());
     if (command_.adopts) CO_TRY_STATUS(co_await choose_adopted());
-    CO_TRY_STATUS(co_await check_no_circle());
+    CO_TRY_STATUS(co_await read_adopted_settings());
     if (command_.verb == "create")
         report_.note(
             fmt::format("not copied: {}users and passwords, quotas, the settings of brokers and "
@@ -405,15 +409,18 @@ Task<Status> Setup::choose_adopted() {
     co_return Status();
 }
 
-/// Both sides would be read-only.
-Task<Status> Setup::check_no_circle() {
+/// It refuses a circle, in which both sides would be read-only.
+Task<Status> Setup::read_adopted_settings() {
     constexpr size_t kTopicsPerRequest = 100;
     for (size_t at = 0; at < adopted_.size(); at += kTopicsPerRequest) {
         std::vector<std::string> names;
         for (size_t i = at; i < std::min(at + kTopicsPerRequest, adopted_.size()); ++i)
             names.push_back(adopted_[i].item.name);
         CO_TRY(const auto configs, co_await source_.configs(names));
-        for (const auto& [name, config] : configs) {
+        const Settings& local = destination_.services().metadata.settings();
+        for (NewTopic& one : std::span(adopted_).subspan(at, names.size())) {
+            const std::string& name = one.item.name;
+            const Result<SourceConfig>& config = configs.at(name);
             if (!config)
                 co_return rejected(fmt::format("topic {}: {}", name, config.error().detail));
             ConfigValues values;
@@ -424,6 +431,9 @@ Task<Status> Setup::check_no_circle() {
                     fmt::format("the source still copies topic {} from this cluster: promote its "
                                 "mirror {} first",
                                 name, in_quotes(theirs.mirror)));
+            one.item.values.merge(longer_retention(
+                local, destination_.image().config(metadata::ResourceType::topic, name),
+                plan_settings(mirror_, local, *config).copied));
         }
     }
     co_return Status();

@@ -40,7 +40,7 @@ private:
     Task<Status> check_acls();
     Task<Status> check_schemas();
     Task<Status> choose_adopted();
-    Task<Status> check_no_circle();
+    Task<Status> read_adopted_settings();
     Task<Status> store();
     Task<Status> adopt(Background& background);
     void report_topics();

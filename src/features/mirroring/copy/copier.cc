@@ -22,6 +22,7 @@ constexpr Duration kReviewInterval = 250ms;
 /// A leader that is cut off from its cluster reports no error.
 constexpr Duration kMetadataMaxAge = 10s;
 constexpr Duration kMaxFollowerDelay = 1s;
+constexpr size_t kConcurrentReads = 8;
 
 Task<> run_fetcher(std::shared_ptr<Fetcher> fetcher) { co_await fetcher->run(); }
 
@@ -54,6 +55,7 @@ Copier::Copier(Destination& destination, Definition mirror, FetchLimits& limits)
       needs_metadata_(destination.runtime()),
       needs_store_(destination.runtime()),
       needs_disk_space_(destination.runtime()),
+      remote_searches_(destination.runtime(), kConcurrentReads),
       background_(destination.runtime()) {}
 
 void Copier::start() {
@@ -75,7 +77,6 @@ Task<> Copier::close() {
 }
 
 Task<> Copier::review_loop() {
-    constexpr size_t kConcurrentReads = 8;
     while (!background_.is_stopped()) {
         if (std::exchange(needs_scan_, false)) co_await scan();
         std::erase_if(fetchers_, [](const auto& one) { return one.second->has_ended(); });
@@ -261,10 +262,56 @@ Task<Status> Copier::assign(LedPartitionPtr led) {
         if (!last) led->problem = "cannot read the local log: " + last.error().detail;
         if (!last || led->find(services_) != partition || partition->log().log_end() != end)
             co_return Status();
-        led->copy.begin(*last, local_log(*partition), decoder_of(services_));
+        if (!begin_comparison(led, *partition, *last)) co_return Status();
     }
     if (fetcher->accepts(led->key)) fetcher->add(led, source_id);
     co_return Status();
+}
+
+/// The store is read only where a record has to match, so that its outage stops no running copy.
+bool Copier::begin_comparison(const LedPartitionPtr& led,
+                              replication::Partition& partition,
+                              Buffer last) {
+    LocalLog log = local_log(partition);
+    std::optional<Buffer> remote = std::exchange(led->remote_last, std::nullopt);
+    if (last.empty() && log.start < log.local_start && led->stored.contains(key::kUnconfirmed)) {
+        if (!remote) {
+            led->retry_at = kNever;
+            led->problem = "reading its last records from the remote store";
+            background_.spawn(find_remote_last(led, log));
+            return false;
+        }
+        last = *std::move(remote);
+        log.local_start = log.start;
+    }
+    led->copy.begin(last, log, decoder_of(services_));
+    return true;
+}
+
+Task<> Copier::find_remote_last(LedPartitionPtr led, LocalLog log) {
+    const auto read = [&](Offset from, size_t max_bytes) {
+        return read_remote(*led, {from, log.local_start, max_bytes, true});
+    };
+    (void)co_await remote_searches_.take(1);
+    const Result<Buffer> last = co_await replication::last_batch_of(
+        read, log.start, log.local_start, replication::BatchKind::committed_records);
+    remote_searches_.give_back(1);
+    led->retry_at = destination_.now() + (last ? 0s : 5s);
+    if (last) led->remote_last = Buffer::copy_of(last->span());
+    if (!last) led->problem = "cannot read the remote store: " + last.error().detail;
+}
+
+Task<Result<storage::CommittedSlice>> Copier::read_remote(const LedPartition& led,
+                                                          storage::Wanted wanted) {
+    while (true) {
+        replication::Partition* const partition = led.find(services_);
+        if (partition == nullptr || partition->remote_tier() == nullptr ||
+            wanted.from < partition->log().log_start() || background_.is_stopped())
+            co_return fail(ErrorCode::cancelled, "the log has changed");
+        auto slice = partition->remote_tier()->read(*partition, wanted, true);
+        if (slice || slice.error().code != ErrorCode::would_block) co_return slice;
+        CO_TRY_STATUS(co_await background_.sleep_for(20ms));
+    }
 }
 
 bool Copier::waits_for_uploads(replication::Partition& partition) {

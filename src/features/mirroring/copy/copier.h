@@ -56,6 +56,13 @@ private:
     /// Where it can be fetched now. An error without a text keeps the last problem.
     Result<Fetcher::Target> route(LedPartition& led, replication::Partition& partition);
     Task<Status> assign(LedPartitionPtr led);
+    /// False if it has to be tried again.
+    bool begin_comparison(const LedPartitionPtr& led,
+                          replication::Partition& partition,
+                          Buffer last);
+    Task<> find_remote_last(LedPartitionPtr led, LocalLog log);
+    Task<Result<storage::CommittedSlice>> read_remote(const LedPartition& led,
+                                                      storage::Wanted wanted);
     void follow_log_start(const LedPartition& led,
                           replication::Partition& partition,
                           bool has_missed);
@@ -90,6 +97,7 @@ private:
     Event needs_metadata_;
     Event needs_store_;
     Event needs_disk_space_;
+    Budget remote_searches_;
     Background background_;
 };
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "config/node_facts.h"
@@ -46,6 +47,8 @@ struct LedPartition {
     Instant retry_at{};
     bool needs_metadata = true;
     bool needs_range = false;
+    /// The last batch with records, from the remote store, until a comparison takes it.
+    std::optional<Buffer> remote_last{};
     /// A recent log end and its time. Fetching pauses while the followers are slow to reach it.
     Offset awaited_end{0};
     Instant awaited_since{};

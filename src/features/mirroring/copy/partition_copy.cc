@@ -181,6 +181,8 @@ void PartitionCopy::report(const LocalLog& log, PartitionStatus& status) {
     status.current_at = current_at_;
     status.confirmed_at = confirmed_at_;
     status.complete_at = complete_at_;
+    if (confirmed_at_ != kLongAgo)
+        status.only_at_source = std::max<int64_t>(log.start - source_start_, 0);
     status.missed = stored(key::kMissed).value();
     status.reason = text_in(entry_, is_stopped() ? key::kStopped : key::kUnconfirmed);
     status.is_stopped = !status.reason.empty();

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/mirroring/sync/plan.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/coordinator_topics.h"
 #include "base/settings/access.h"
+#include "base/settings/topic.h"
 #include "base/uuid.h"
 #include "controller/access_rules.h"
 #include "controller/tiering_rules.h"
@@ -75,9 +78,12 @@ TopicSettings plan_settings(const Definition& mirror,
     }
     ConfigValues all = plan.copied;
     all.insert(tiering.begin(), tiering.end());
-    if (text_in(tiering, "remote.storage.enable") == "true" &&
-        controller::check_tiering_settings(local, {}, {}, all))
+    if (text_in(tiering, "remote.storage.enable") != "true") return plan;
+    if (controller::check_tiering_settings(local, {}, {}, all)) {
         plan.initial.merge(tiering);
+    } else {
+        plan.skipped.emplace("remote.storage.enable");
+    }
     return plan;
 }
 
@@ -92,6 +98,40 @@ MirrorChange::Item settings_change(const Definition& mirror,
             change.removed.push_back(name);
     }
     return change;
+}
+
+ConfigValues longer_retention(const Settings& local,
+                              const ConfigValues& current,
+                              const ConfigValues& copied) {
+    ConfigValues longer;
+    for (const TopicNumberKey limit :
+         {topic_setting::kRetentionMs, topic_setting::kRetentionBytes}) {
+        const int64_t ours = topic_number(local, current, limit);
+        const int64_t theirs = number_in(copied, limit.name).value_or(ours);
+        if (ours >= 0 && (theirs < 0 || theirs > ours))
+            longer.emplace(limit.name, std::to_string(theirs));
+    }
+    return longer;
+}
+
+std::vector<std::string> notes_on_older_records(const MetadataImage& image,
+                                                const std::string& mirror,
+                                                const Survey& survey) {
+    std::vector<std::string> notes;
+    Uuid previous;
+    for (const auto& [partition, status] : survey) {
+        if (status.only_at_source == 0 ||
+            std::exchange(previous, partition.topic_id) == partition.topic_id)
+            continue;
+        const metadata::TopicPtr topic = image.topic(partition.topic_id);
+        if (topic && MirrorEntry(image, mirror).of(topic->id).contains(key::kAdoptedAt))
+            notes.push_back(
+                fmt::format("{}-{} starts {} offset(s) later than at the source, and those older "
+                            "records are not copied: "
+                            "to get them, delete the local topic before it is promoted",
+                            topic->name, partition.index.value(), status.only_at_source));
+    }
+    return notes;
 }
 
 bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since) {

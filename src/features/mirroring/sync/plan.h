@@ -44,6 +44,17 @@ controller::MirrorChange::Item settings_change(const Definition& mirror,
                                                const ConfigValues& current,
                                                const ConfigValues& copied);
 
+/// The source's retention where it is longer. That is safe before the logs are compared, and without
+/// it an adopted topic could delete the first records that it copies.
+ConfigValues longer_retention(const Settings& local,
+                              const ConfigValues& current,
+                              const ConfigValues& copied);
+
+/// A sentence for each adopted topic that starts later than its source.
+std::vector<std::string> notes_on_older_records(const MetadataImage& image,
+                                                const std::string& mirror,
+                                                const Survey& survey);
+
 /// Whether the source's log was seen to continue the local one after that time.
 bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since);
 

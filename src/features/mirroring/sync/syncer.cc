@@ -169,6 +169,8 @@ Task<> Syncer::run() {
         const bool is_waiting = pending_ || topics_.has_pending();
         if (is_waiting && !background_.is_stopped()) co_await settle();
         state_.notes = topics_.notes();
+        std::ranges::move(notes_on_older_records(destination_.image(), mirror_.name, survey_),
+                          std::back_inserter(state_.notes));
         const Instant due =
             is_waiting ? std::min(next_round_, destination_.now() + kSettleInterval) : next_round_;
         if (promotions_.empty()) (void)co_await background_.wait(changed_, due);
@@ -256,12 +258,16 @@ Task<Status> Syncer::add_topics(Snapshot& snapshot) {
     for (const metadata::TopicPtr& topic :
          MirrorEntry(destination_.image(), mirror_.name).topics()) {
         const SourceTopic* const theirs = snapshot.cluster.find(topic->name);
-        if (theirs == nullptr || theirs->partitions.size() <= topic->partitions.size() ||
-            MirroredTopic(destination_.image(), topic->name).is_read_only())
-            continue;
-        set_problem(*failed.insert(topic_subject(topic->name)).first,
-                    obstacle(fmt::format("only the source has the partitions from {} on",
-                                         topic->partitions.size())));
+        const MirroredTopic mirrored(destination_.image(), topic->name);
+        if (theirs == nullptr || mirrored.is_read_only()) continue;
+        Status status;
+        if (theirs->partitions.size() > topic->partitions.size())
+            status = obstacle(fmt::format("only the source has the partitions from {} on",
+                                          topic->partitions.size()));
+        if (mirrored.is_replaced_by(theirs->id))
+            status =
+                obstacle("the source has another topic of this name, whose records are not here");
+        if (!status) set_problem(*failed.insert(topic_subject(topic->name)).first, status);
     }
     std::erase_if(state_.problems, [&](const auto& one) {
         return is_topic_subject(one.first) && !failed.contains(one.first);

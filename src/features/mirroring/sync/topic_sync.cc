@@ -44,6 +44,20 @@ bool is_same_topic(const MetadataImage& image,
     });
 }
 
+/// The controller's advice to end the protection could cost the only copy.
+std::string explain_error(const MirrorChange::Item& change, const std::string& error) {
+    if (!error.contains("ottla.deletion.protection")) return error;
+    std::string values;
+    for (const auto& [name, value] : change.values) {
+        if (name != MirrorChange::kTopicId)
+            values += fmt::format(" {}={}", name, printable(value, 50));
+    }
+    return "a protected copy follows no shorter retention or earlier compaction, and may have "
+           "records that the "
+           "source has deleted. To keep it so, use topic.properties.exclude. The source has" +
+           values;
+}
+
 }  // namespace
 
 Task<Result<std::map<std::string, Result<TopicSettings>>>> TopicSync::settings_of(
@@ -257,7 +271,7 @@ Task<Status> TopicSync::apply_settings(const Survey& survey) {
         Change change = std::move(pending_.extract(item.name).mapped());
         refused_.erase(item.name);
         if (errors.contains(item.name)) {
-            change.error = errors.at(item.name).detail;
+            change.error = explain_error(item, errors.at(item.name).detail);
             refused_.emplace(item.name, std::move(change));
         } else {
             destination_.services().log.write(
