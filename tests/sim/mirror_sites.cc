@@ -189,6 +189,8 @@ void MirrorSites::strike_disk(const Fault& fault) {
     SimDisk& disk = target.process().machine().disk();
     if (fault.name == "slow disk") disk.faults.slow_operation = 300'000;
     if (fault.name == "hung disk") disk.faults = {.slow_by = fault.span / 2, .slow_under = "/data"};
+    // `settle` waits for the last slow operation, because until then the node may be a stale leader.
+    if (fault.name == "hung disk") undo_after(fault.span + disk.faults.slow_by, [] {});
     if (fault.name == "full disk") disk.set_capacity(0);
     if (fault.name == "disk errors")
         disk.faults = {.write_error = 5'000, .read_error = 5'000, .sync_error = 20'000};

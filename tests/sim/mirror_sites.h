@@ -40,7 +40,7 @@ public:
     void wait(Duration span);
     /// Runs the world until the task ends. An error is a violation.
     void finish(Task<Status> task, const std::string& what);
-    /// One fault, which ends by itself within 12 s.
+    /// One fault, which ends by itself within 18 s.
     void strike(bool spares_destination);
     /// The first two nodes of a site run only one after the other, within 12 s.
     void provoke_unclean_election(Site site);
