@@ -262,8 +262,11 @@ bool Partition::watch(FetchWatch& watch, const FetchView& seen) {
 
 Task<Result<storage::TimestampedOffset>> Partition::list_offsets(ListOffsetsAsk ask) {
     const Gate::Pass inside = gate_.enter();
-    CO_TRY_STATUS(check_leader(ask.current_leader_epoch));
-    const bool is_follower = ask.replica > kNoBroker;
+    // Kafka's debugging replica id gets the range of any replica's own log.
+    const bool from_any =
+        ask.replica == BrokerId{-2} && (ask.timestamp == kLatest || ask.timestamp == kEarliest);
+    CO_TRY_STATUS(check_reader(ask.current_leader_epoch, from_any));
+    const bool is_follower = from_any || ask.replica > kNoBroker;
     const FetchIsolation isolation =
         is_follower ? FetchIsolation::log_end : consumer_isolation(ask.committed);
     switch (ask.timestamp) {

@@ -276,6 +276,22 @@ TEST_F(ReplicasTest, ANewLeaderSaysThatItDoesNotKnowTheEndYet) {
     EXPECT_EQ(listed->offset, Offset{1});
 }
 
+TEST_F(ReplicasTest, AFollowerReportsItsLogEndOnlyToTheDebuggingReplicaId) {
+    lead(1, {1, 2, 3});
+    append("a");
+    catch_up(2);
+    ListOffsetsAsk latest;
+    latest.timestamp = -1;
+    latest.replica = BrokerId{-2};
+    auto listed = at(2).bench.bench.run(partition(2).list_offsets(latest));
+    ASSERT_TRUE(listed);
+    EXPECT_EQ(listed->offset, Offset{1});
+    latest.replica = kNoBroker;
+    listed = at(2).bench.bench.run(partition(2).list_offsets(latest));
+    ASSERT_FALSE(listed);
+    EXPECT_EQ(listed.error().code, ErrorCode::not_leader_or_follower);
+}
+
 TEST_F(ReplicasTest, ABatchOfALeaderThatTheMetadataHasNotShownIsLeftAlone) {
     lead(1, {1, 2});
     const Buffer batch = storage::test::make_batch(at(1).bench.codecs, "a");
