@@ -78,6 +78,7 @@ public:
         runtime_.spawn(watch_records("out"));
         runtime_.spawn(watch_offsets());
         if (spares_destination) start(watch_local_topic());
+        if (sites_.random.below(3) == 0) start(isolate_output_leader());
         // With the longest fault, this stays below the time after which offsets are stored ahead of their records.
         for (const Duration end = sites_.world.now() + 25s;
              sites_.world.now() < end && sites_.failure.empty();) {
@@ -308,6 +309,14 @@ private:
             outputs_[read + 1] = *written;
             co_await commit(client, "pipeline", read + 1);
         }
+        co_return Status();
+    }
+    /// It goes on reporting its old end, while the pipeline writes to its successor.
+    Task<Status> isolate_output_leader() {
+        CO_TRY_STATUS(co_await runtime_.sleep_for(2s));
+        const auto topic = co_await sites_.new_client(Site::source).topic("out", false, in(1s));
+        if (topic && topic->leaders.at(0) != kNoBroker)
+            sites_.isolate_source_node(static_cast<size_t>(topic->leaders.at(0).value() - 1), 15s);
         co_return Status();
     }
     /// With a transaction, so that its marker tries too.

@@ -137,6 +137,11 @@ void MirrorSites::cut(const std::string& one, const std::string& other, Duration
     block(other, one, span);
 }
 
+void MirrorSites::isolate_source_node(size_t index, Duration span) {
+    world.note("fault: isolation of the leader " + host(Site::source, index));
+    strike_network({"isolation", Site::source, index, span});
+}
+
 void MirrorSites::cut_off(size_t index, Duration span) {
     for (size_t i = 0; i < kNodes; ++i)
         cut(host(Site::destination, index), host(Site::source, i), span);

@@ -44,6 +44,8 @@ public:
     void strike(bool spares_destination);
     /// The first two nodes of a site run only one after the other, within 12 s.
     void provoke_unclean_election(Site site);
+    /// From the other nodes of the source. Clients and the destination still reach it.
+    void isolate_source_node(size_t index, Duration span);
     /// Between one node of the destination and the whole source.
     void cut_off(size_t index, Duration span);
     /// Waits until the faults have ended and all nodes serve.

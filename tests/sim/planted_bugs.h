@@ -145,6 +145,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"mirror-over-commits", {"mirror"}, {"(mirror invariant 6)"}},
     // A protected copy follows the source's log start.
     {"mirror-trims-protected", {"mirror"}, {"(mirror invariant 3)"}},
+    // A mirror takes the source's end from a leader that may have been replaced.
+    {"mirror-trusts-leader", {"mirror"}, {"(mirror invariant 6)"}},
     // A mirror continues at its end without comparing its last records.
     {"mirror-without-comparison", {"mirror"}, {"(mirror invariant 7)"}},
     // A connection that moves to another shard loses the first request that it had already read.

@@ -9,13 +9,13 @@
 #include "base/time_slice.h"
 #include "client/access.h"
 #include "client/configs.h"
+#include "client/offsets.h"
 #include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "features/mirroring/copy/batch_rules.h"
 #include "ottla/fan_out.h"
 #include "protocol/describe_share_group_offsets.h"
 #include "protocol/list_groups.h"
-#include "protocol/list_offsets.h"
 #include "protocol/offset_fetch.h"
 
 namespace ottla::mirroring {
@@ -34,14 +34,31 @@ SourceTopic to_source_topic(const protocol::MetadataResponse::MetadataResponseTo
         if (const auto index = static_cast<size_t>(one.partition_index);
             index < topic.partitions.size())
             topic.partitions[index] = {BrokerId{one.leader_id}, LeaderEpoch{one.leader_epoch}};
+        for (const int32_t replica : one.isr_nodes) {
+            if (replica != one.leader_id)
+                topic.followers.emplace_back(PartitionIndex{one.partition_index},
+                                             BrokerId{replica});
+        }
     }
     return topic;
+}
+
+/// Other errors count as an empty log, because some products do not let a follower report its end.
+Offset follower_end(const protocol::ListOffsetsResponse::ListOffsetsPartitionResponse& listed) {
+    const ErrorCode code{listed.error_code};
+    if (code == ErrorCode::offset_not_available) return kNoOffset;
+    const Offset end{listed.offset};
+    return code == ErrorCode::none && end > Offset{0} && end < kMaxSourceOffset ? end : Offset{0};
 }
 
 Task<Status> collect_group(Task<Result<SourceGroup>> reading, std::string id, SourceGroups& into) {
     Result<SourceGroup> group = co_await std::move(reading);
     if (group) {
-        into.groups[id] = *std::move(group);
+        // One of the two is cut off, and has old offsets.
+        if (!into.groups.insert_or_assign(id, *std::move(group)).second)
+            into.status =
+                fail(ErrorCode::not_coordinator,
+                     fmt::format("two brokers of the source coordinate group {}", in_quotes(id)));
         co_return Status();
     }
     if (group.error().code == ErrorCode::group_id_not_found) co_return Status();
@@ -176,6 +193,50 @@ Task<std::map<TopicPartition, Offset>> Source::offsets(
         }
     }
     co_return found;
+}
+
+Task<std::map<TopicPartition, Offset>> Source::follower_ends(
+    const SourceMetadata& cluster, const std::vector<std::string>& topics) {
+    std::map<BrokerId, protocol::ListOffsetsRequest> requests;
+    for (const std::string& name : topics) {
+        for (const auto& [index, follower] : cluster.topics.at(name).followers) {
+            if (!cluster.brokers.contains(follower)) continue;
+            auto& wanted = requests[follower].topics;
+            if (wanted.empty() || wanted.back().name != name) wanted.push_back({name, {}});
+            wanted.back().partitions.push_back(
+                {index.value(), kNoLeaderEpoch.value(), client::kLogEnd});
+        }
+    }
+    std::map<TopicPartition, Offset> highest;
+    std::vector<Task<Status>> calls;
+    calls.reserve(requests.size());
+    for (auto& [follower, request] : requests)
+        calls.push_back(read_follower(cluster.brokers.at(follower), std::move(request), highest));
+    (void)co_await when_all(runtime_, std::move(calls));
+    co_return highest;
+}
+
+Task<Status> Source::read_follower(Endpoint broker,
+                                   protocol::ListOffsetsRequest request,
+                                   std::map<TopicPartition, Offset>& highest) {
+    constexpr int32_t kDebuggingReplicaId = -2;
+    request.replica_id = kDebuggingReplicaId;
+    const auto response = co_await call(std::move(broker), request);
+    const auto note = [&highest](const auto& topics, auto end_of) {
+        for (const auto& topic : topics) {
+            for (const auto& one : topic.partitions) {
+                const TopicPartition name{topic.name, PartitionIndex{one.partition_index}};
+                Offset& end = highest.try_emplace(name, Offset{0}).first->second;
+                end = higher_end(end, end_of(one));
+            }
+        }
+    };
+    if (response) {
+        note(response->topics, follower_end);
+    } else {
+        note(request.topics, [](const auto&) { return kNoOffset; });
+    }
+    co_return Status();
 }
 
 Task<Result<std::map<std::string, Result<SourceConfig>>>> Source::configs(

@@ -14,6 +14,7 @@
 #include "client/mirrors.h"
 #include "features/mirroring/definition.h"
 #include "features/mirroring/source_state.h"
+#include "protocol/list_offsets.h"
 #include "shard/services.h"
 
 namespace ottla::mirroring {
@@ -43,6 +44,10 @@ public:
     Task<std::map<TopicPartition, Offset>> offsets(const SourceMetadata& cluster,
                                                    const std::vector<TopicPartition>& partitions,
                                                    int64_t which);
+    /// The highest log end among each partition's in-sync followers; kNoOffset if one is unreachable.
+    /// A leader that was replaced without knowing it reports an old end, but its successor is among these.
+    Task<std::map<TopicPartition, Offset>> follower_ends(const SourceMetadata& cluster,
+                                                         const std::vector<std::string>& topics);
     Task<Result<std::map<std::string, Result<SourceConfig>>>> configs(
         std::span<const std::string> topics);
     /// With `requires_stable`, it also finds the offsets in open transactions.
@@ -73,6 +78,9 @@ public:
 private:
     Status configure(const broker::Services& services, const Definition& definition);
     Task<Result<client::Connection*>> any();
+    Task<Status> read_follower(Endpoint broker,
+                               protocol::ListOffsetsRequest request,
+                               std::map<TopicPartition, Offset>& highest);
     Task<Result<SourceGroup>> read_share_group(Endpoint coordinator, std::string id);
     Task<Status> read_groups_of(Endpoint broker,
                                 const NameFilter& filter,

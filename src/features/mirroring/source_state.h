@@ -4,6 +4,7 @@
 // pure
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -24,6 +25,8 @@ struct SourceTopic {
     ErrorCode error = ErrorCode::none;
     bool is_internal = false;
     std::vector<SourceLeader> partitions;
+    /// The in-sync replicas that do not lead.
+    std::vector<std::pair<PartitionIndex, BrokerId>> followers{};
 };
 
 using SourceConfig = std::vector<protocol::DescribeConfigsResponse::DescribeConfigsResourceResult>;
@@ -45,6 +48,11 @@ struct SourceGroups {
     /// An error if some may be missing.
     Status status;
 };
+
+/// kNoOffset, for unknown, if either is.
+inline Offset higher_end(Offset one, Offset other) {
+    return one == kNoOffset || other == kNoOffset ? kNoOffset : std::max(one, other);
+}
 
 /// The source's error code as a sentence for the operator.
 Error source_error(int16_t code);

@@ -62,7 +62,7 @@ struct OffsetReading {
     /// After the offsets were read, and before the ends.
     Instant at;
     std::vector<broker::MirroredGroup> groups;
-    /// The source's high watermarks of all its partitions that are copied; kNoOffset if unknown.
+    /// Of all copied partitions, at least the source's high watermark; kNoOffset if unknown.
     Offsets ends;
     /// A topic of the source could not be created here.
     bool lacks_topics = false;

@@ -209,11 +209,13 @@ Task<> Syncer::round() {
     if (!snapshot) co_return;
     if (reads_groups) await_records(*snapshot);
     if (pending_) {
-        // A later end is as safe as the one that could not be read.
+        // A later end is as safe as one that could not be read, or that a follower has truncated.
         std::erase_if(pending_->ends,
                       [&](const auto& one) { return !snapshot->reading.ends.contains(one.first); });
-        for (auto& [key, end] : pending_->ends)
-            end = end == kNoOffset ? snapshot->reading.ends.at(key) : end;
+        for (auto& [key, end] : pending_->ends) {
+            const Offset later = snapshot->reading.ends.at(key);
+            if (later != kNoOffset && (end == kNoOffset || later < end)) end = later;
+        }
     }
     topics_.forget_changes(snapshot->cluster);
     const Status settings = co_await topics_.read_settings(topics_.next_topics(snapshot->cluster));
@@ -280,18 +282,22 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
     const MirrorEntry entry(*image, mirror_.name);
     std::vector<TopicPartition> names;
     std::vector<std::pair<PartitionKey, bool>> keys;
+    std::vector<std::string> copied;
     TimeSlice slice(destination_.runtime());
     for (const metadata::TopicPtr& topic : entry.topics()) {
         if (slice.is_over()) co_await slice.yield();
         const MirroredTopic mirrored(*image, topic->name);
         const SourceTopic* const theirs = snapshot.cluster.find(topic->name);
         if (theirs == nullptr || mirrored.is_replaced_by(theirs->id)) continue;
+        if (mirrored.is_read_only()) copied.push_back(topic->name);
         for (int32_t index = 0; index < std::ssize(theirs->partitions); ++index) {
             names.push_back({topic->name, PartitionIndex{index}});
             keys.emplace_back(PartitionKey{topic->id, PartitionIndex{index}},
                               mirrored.is_read_only());
         }
     }
+    if (destination_.services().node.faults.planted("mirror-trusts-leader")) copied.clear();
+    const auto followers = co_await source_.follower_ends(snapshot.cluster, copied);
     const auto ends = co_await source_.offsets(snapshot.cluster, names, client::kLogEnd);
     if (!ends.empty()) ends_read_at_ = destination_.now();
     Offsets known;
@@ -302,7 +308,8 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
         const Offset end = ends.contains(names[i]) ? ends.at(names[i]) : kNoOffset;
         if (end != kNoOffset) known[key] = end;
         if (is_copied) {
-            snapshot.reading.ends[key] = end;
+            snapshot.reading.ends[key] =
+                followers.contains(names[i]) ? higher_end(end, followers.at(names[i])) : end;
         } else if (const auto promoted =
                        number_in(entry.of(key.topic_id, key.index), key::kPromotedEnd)) {
             late += std::clamp<int64_t>(end.value() - *promoted, 0, INT32_MAX);
@@ -481,7 +488,9 @@ Status Syncer::check_caught_up(const Snapshot& snapshot, const Topics& topics) c
                     "the source deleted records before they were copied: confirm that with `ottla "
                     "mirror resume --accept-loss`");
             if (end == snapshot.reading.ends.end() || end->second == kNoOffset)
-                return because("the source does not report its end");
+                return because(
+                    "the source does not report its end, or one of its in-sync replicas is "
+                    "unreachable");
             if (end->second != status->second.high_watermark)
                 return because(
                     fmt::format("the source ends at {}, and the copy at {}: stop the source's "
