@@ -40,11 +40,6 @@ struct MirrorGauges {
                   "Reasons why topics, settings, offsets, ACLs or schemas are not being mirrored.");
 };
 
-template <class Worker>
-Task<> close_worker(std::shared_ptr<Worker> worker) {
-    co_await worker->close();
-}
-
 class Mirroring final : public broker::Feature, public broker::ConsoleCallServer {
 public:
     Mirroring(server::Frontend& frontend,
@@ -131,6 +126,14 @@ private:
         }
         std::erase_if(newest_commits_,
                       [this](const auto& one) { return !mirrors_.contains(one.first); });
+    }
+
+    /// This task must not be the last owner: a runtime that ends destroys it before the worker's older tasks.
+    template <class Worker>
+    Task<> close_worker(std::shared_ptr<Worker> worker) {
+        closing_.push_back(worker);
+        co_await worker->close();
+        std::erase(closing_, worker);
     }
 
     /// One worker for each mirror, or none.
@@ -294,6 +297,7 @@ private:
     decltype(MetadataImage::topics) topics_;
     std::map<std::string, Definition> mirrors_;
     std::map<std::string, std::shared_ptr<Copier>> copiers_;
+    std::vector<std::shared_ptr<void>> closing_;
     // The rest is used on the first shard only.
     Syncers syncers_;
     Commands commands_;

@@ -144,7 +144,9 @@ void Syncer::set_problem(const std::string& subject, const Status& status) {
         state_.problems.erase(subject);
         return;
     }
-    const std::string text = printable(status.error().detail, 500);
+    const Error& error = status.error();
+    const std::string text =
+        error.detail.empty() ? std::string(name_of(error.code)) : printable(error.detail, 500);
     if (state_.problems.insert_or_assign(subject, text).second)
         destination_.services().log.write(
             LogLevel::warning, fmt::format("mirror {}: {}: {}", mirror_.name, subject, text));
