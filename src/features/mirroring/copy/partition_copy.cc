@@ -13,6 +13,8 @@ using namespace std::chrono_literals;
 constexpr Duration kShorterTimeout = 10s;
 /// With a delete.retention.ms of almost zero, no first copy could ever be made otherwise.
 constexpr Duration kFirstCopyGrace = 1min;
+/// How long the copier may go on fetching from a source leader that does not know it was replaced.
+constexpr Duration kMaxStaleLeaderTime = 5min;
 constexpr int kMaxUnreadable = 3;
 constexpr size_t kMaxReadings = 16;
 
@@ -114,6 +116,7 @@ Result<std::vector<Buffer>> PartitionCopy::take(
     if (end < std::max(log.end, fetch_offset()) || end > kMaxSourceOffset)
         return fail(ErrorCode::offset_out_of_range);
     shorter_since_.reset();
+    if (end > source_end_) grown_since_ = confirmed_at_;
     source_end_ = end;
     source_stable_ = fetched.last_stable_offset < 0 ? end : Offset{fetched.last_stable_offset};
     source_start_ = std::max(floor_, Offset{fetched.log_start_offset});
@@ -153,7 +156,7 @@ void PartitionCopy::confirm(Instant sent) {
             densest = span(i) < span(densest) ? i : densest;
         readings_.erase(readings_.begin() + static_cast<std::ptrdiff_t>(densest));
     }
-    readings_.push_back({sent, source_end_});
+    readings_.push_back({sent, source_end_, std::max(grown_since_, sent + -kMaxStaleLeaderTime)});
 }
 
 void PartitionCopy::learn_range(Offset start, Offset end, const LocalLog& log, Instant now) {
@@ -174,7 +177,7 @@ void PartitionCopy::report(const LocalLog& log, PartitionStatus& status) {
     status.reached = is_committed ? std::max(position_, log.end) : log.high_watermark;
     while (!readings_.empty() && readings_.front().source_end <= status.reached) {
         current_at_ = readings_.front().at;
-        complete_at_ = std::max(complete_at_, current_at_);
+        complete_at_ = std::max(complete_at_, readings_.front().complete_at);
         readings_.erase(readings_.begin());
     }
     status.source_end = source_end_;

@@ -63,6 +63,8 @@ private:
     struct Reading {
         Instant at;
         Offset source_end;
+        /// A copy with that end has all that the source had then, even if this leader was replaced.
+        Instant complete_at;
     };
 
     Status compare(const Fetched& fetched, const LocalLog& log, Instant sent, Decoder decoder);
@@ -92,6 +94,8 @@ private:
     Instant current_at_;
     Instant complete_at_;
     Instant confirmed_at_ = kLongAgo;
+    /// The source's end has grown since, which it does not at a leader that was replaced.
+    Instant grown_since_ = kLongAgo;
     Instant drained_at_ = kLongAgo;
     std::optional<Instant> shorter_since_;
     int unreadable_count_ = 0;

@@ -128,6 +128,29 @@ TEST_F(MirrorCopy, CompactedOffsetsStopOnlyACopyThatWasBehindForTooLong) {
     EXPECT_EQ(take({batch(5, "f")}, 9), "stopped");
 }
 
+TEST_F(MirrorCopy, AnEndThatStandsStillDoesNotProveThatNoTombstoneHasJustExpired) {
+    log.compacts = true;
+    log.delete_retention = 10s;
+    begin_behind(batch(0, "a"));
+    take({batch(0, "a")}, 1);
+    now = now + 30s;
+    take({}, 1);
+    EXPECT_EQ(status().lag_seconds(now), 0);
+    EXPECT_EQ(take({batch(5, "f")}, 6), "stopped");
+}
+
+TEST_F(MirrorCopy, APartitionThatWasIdleForLongIsNotTakenToBeBehind) {
+    log.compacts = true;
+    log.delete_retention = 1h;
+    begin_behind(batch(0, "a"));
+    take({batch(0, "a")}, 1);
+    now = now + 100h;
+    take({}, 1);
+    EXPECT_EQ(status().lag_seconds(now), 0);
+    now = now + 30min;
+    EXPECT_EQ(take({batch(5, "f")}, 6), "5+1 ");
+}
+
 TEST_F(MirrorCopy, TheLagIsTheAgeOfTheNewestEndThatWasReached) {
     begin_behind({});
     for (int64_t second = 0; second < 1000; ++second) {
