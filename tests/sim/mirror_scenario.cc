@@ -281,8 +281,9 @@ private:
             co_await rest();
             if (topic == "keyed" || sites_.random.below(12) != 0) continue;
             protocol::DeleteRecordsRequest request;
-            request.topics.push_back(
-                {topic, {{0, offset.value() + static_cast<int64_t>(sites_.random.below(3))}}});
+            const Offset start = offset + static_cast<int64_t>(sites_.random.below(3));
+            deleted_ends_[topic] = start;
+            request.topics.push_back({topic, {{0, start.value()}}});
             const auto leader = co_await client.leader(topic, 0, in(1s));
             if (leader) (void)co_await (*leader)->call(std::move(request), in(1s));
         }
@@ -475,7 +476,10 @@ private:
             expect(!is_stopped || (topic == "keyed" && reason.contains("delete.retention.ms")), 7,
                    fmt::format("{} is stopped: {}", topic, reason));
             CO_TRY(const Contents ours, co_await read_all(copy_, topic));
-            CO_TRY(const Contents theirs, co_await read_all(source_, topic));
+            CO_TRY(Contents theirs, co_await read_all(source_, topic));
+            // The copy may have followed a deletion that the source then lost with its leader.
+            if (deleted_ends_.contains(topic))
+                theirs.erase(theirs.begin(), theirs.lower_bound(deleted_ends_.at(topic)));
             const Contents& all = written_[topic];
             expect(std::ranges::includes(all, ours), 1,
                    topic + " has a record that was not written");
@@ -606,6 +610,8 @@ private:
     Client& copy_;
     const bool has_unclean_topics_;
     std::map<std::string, Contents> written_;
+    /// Of the last DeleteRecords request, whether or not it succeeded.
+    std::map<std::string, Offset> deleted_ends_;
     /// What consumers of the copy have read.
     std::map<std::string, Contents> seen_;
     /// By value.
