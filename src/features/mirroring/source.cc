@@ -195,8 +195,8 @@ Task<std::map<TopicPartition, Offset>> Source::offsets(
     co_return found;
 }
 
-Task<std::map<TopicPartition, Offset>> Source::follower_ends(
-    const SourceMetadata& cluster, const std::vector<std::string>& topics) {
+Task<FollowerEnds> Source::follower_ends(const SourceMetadata& cluster,
+                                         const std::vector<std::string>& topics) {
     std::map<BrokerId, protocol::ListOffsetsRequest> requests;
     for (const std::string& name : topics) {
         for (const auto& [index, follower] : cluster.topics.at(name).followers) {
@@ -207,13 +207,17 @@ Task<std::map<TopicPartition, Offset>> Source::follower_ends(
                 {index.value(), kNoLeaderEpoch.value(), client::kLogEnd});
         }
     }
-    std::map<TopicPartition, Offset> highest;
+    FollowerEnds ends;
     std::vector<Task<Status>> calls;
     calls.reserve(requests.size());
     for (auto& [follower, request] : requests)
-        calls.push_back(read_follower(cluster.brokers.at(follower), std::move(request), highest));
-    (void)co_await when_all(runtime_, std::move(calls));
-    co_return highest;
+        calls.push_back(
+            read_follower(cluster.brokers.at(follower), std::move(request), ends.highest));
+    const std::vector<Status> results = co_await when_all(runtime_, std::move(calls));
+    for (const Status& one : results) {
+        if (!one) ends.status = one;
+    }
+    co_return ends;
 }
 
 Task<Status> Source::read_follower(Endpoint broker,
@@ -221,7 +225,7 @@ Task<Status> Source::read_follower(Endpoint broker,
                                    std::map<TopicPartition, Offset>& highest) {
     constexpr int32_t kDebuggingReplicaId = -2;
     request.replica_id = kDebuggingReplicaId;
-    const auto response = co_await call(std::move(broker), request);
+    const auto response = co_await call(broker, request);
     const auto note = [&highest](const auto& topics, auto end_of) {
         for (const auto& topic : topics) {
             for (const auto& one : topic.partitions) {
@@ -233,10 +237,14 @@ Task<Status> Source::read_follower(Endpoint broker,
     };
     if (response) {
         note(response->topics, follower_end);
-    } else {
-        note(request.topics, [](const auto&) { return kNoOffset; });
+        co_return Status();
     }
-    co_return Status();
+    note(request.topics, [](const auto&) { return kNoOffset; });
+    co_return fail(
+        response.error().code,
+        fmt::format(
+            "the in-sync replicas on {} are unreachable, so the lag may be higher than shown",
+            to_string(broker)));
 }
 
 Task<Result<std::map<std::string, Result<SourceConfig>>>> Source::configs(

@@ -33,6 +33,13 @@ struct SourceMetadata {
     std::map<std::string, SourceTopic> topics;
 };
 
+struct FollowerEnds {
+    /// The highest log end among each partition's in-sync followers; kNoOffset if one is unreachable.
+    std::map<TopicPartition, Offset> highest;
+    /// Names one that is unreachable.
+    Status status;
+};
+
 class Source {
 public:
     /// Without a usable login or address, every request fails with the reason.
@@ -44,10 +51,9 @@ public:
     Task<std::map<TopicPartition, Offset>> offsets(const SourceMetadata& cluster,
                                                    const std::vector<TopicPartition>& partitions,
                                                    int64_t which);
-    /// The highest log end among each partition's in-sync followers; kNoOffset if one is unreachable.
     /// A leader that was replaced without knowing it reports an old end, but its successor is among these.
-    Task<std::map<TopicPartition, Offset>> follower_ends(const SourceMetadata& cluster,
-                                                         const std::vector<std::string>& topics);
+    Task<FollowerEnds> follower_ends(const SourceMetadata& cluster,
+                                     const std::vector<std::string>& topics);
     Task<Result<std::map<std::string, Result<SourceConfig>>>> configs(
         std::span<const std::string> topics);
     /// With `requires_stable`, it also finds the offsets in open transactions.

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Mirrors between Ottla clusters: the manual's procedures, mishaps at the source, slow links and many partitions."""
 
+import contextlib
 import os
 import pathlib
 import re
@@ -10,9 +11,11 @@ import time
 import unittest
 
 import tiered
-from harness import Broker
+from harness import Broker, free_port
 from local_cluster import LocalCluster, wait_until
-from mirrors import Procedure, behind_link, create, do, failure, group_states, partition, records, rows, wait_for
+from messages import Connection
+from mirrors import (Procedure, SlowLink, behind_link, create, do, failure, group_states, notes, partition, records,
+                     rows, wait_for)
 from registry_client import resident_bytes
 
 
@@ -106,6 +109,33 @@ class Mishaps(unittest.TestCase):
         self.assertEqual(create(self.copy, self.source)[0]["state"], "conflict")
         self.assertIn("the source lacks: t", failure(self.copy, "mirror alter m --adopt"))
         self.assertEqual(records(self.copy, "t", "%v"), ["x"])
+
+    def test_a_failover_does_not_forget_that_the_logs_differ(self):
+        do(self.copy, "topic create t")
+        self.produce(self.copy, "x")
+        failure(self.copy, f"mirror create m --source {self.source.address} --adopt --set sync.interval.ms=200")
+        self.copy.wait_for_log("differs")
+        self.assertIn("save all", do(self.copy, "mirror failover m --all-topics --execute"))
+        self.assertIn("save all", failure(self.copy, "mirror promote m --all-topics --execute"))
+        self.produce(self.source, "b")
+        wait_for(self.copy, "t", state="promoted", lag=1, reason="save all")
+
+    def test_a_promotion_waits_for_an_in_sync_replica_that_may_have_become_the_leader(self):
+        source = self.enterContext(LocalCluster(1))
+        do(source, "topic create t --replication-factor 1")
+        create(self.copy, source, "--set groups.include=")
+        self.copy.stop()
+        with contextlib.closing(SlowLink(free_port())) as link:
+            hidden = source.join(f"listeners=PLAINTEXT://127.0.0.1:{link.target_port}",
+                                 f"advertised.listeners=PLAINTEXT://{link.address}")
+        self.copy.start()
+        with contextlib.closing(Connection(source.nodes[0].port)) as connection:
+            topics = [{"name": "t", "partitions": [{"partition_index": 0, "replicas": [1, 2]}]}]
+            connection.succeed("AlterPartitionReassignments", 0, {"topics": topics})
+        wait_until(lambda: f"replicas on {link.address} are unreachable" in notes(self.copy))
+        self.assertIn("nothing was promoted", failure(self.copy, "mirror promote m t --execute --timeout-ms 9000"))
+        hidden.stop()
+        do(self.copy, "mirror promote m t --execute")
 
     def test_a_restored_mirror_waits_for_its_login(self):
         create(self.copy, self.source)

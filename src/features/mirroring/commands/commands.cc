@@ -75,7 +75,7 @@ void note_losses(const MetadataImage& image,
 
 /// Not an obstacle, because waiting would not help.
 Status check_no_late_writes(const std::vector<PartitionRow>& rows) {
-    const auto is_late = [](const PartitionRow& row) { return row.lag > 0; };
+    const auto is_late = [](const PartitionRow& row) { return row.lag > 0 || row.may_differ; };
     const auto first = std::ranges::find_if(rows, is_late);
     if (first == rows.end()) return {};
     return fail(
@@ -245,7 +245,7 @@ Task<Status> Commands::run(const Command& command, Report& report) {
     const auto rows =
         co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
     for (const PartitionRow& row : rows) {
-        if (row.lag > 0)
+        if (row.lag > 0 || row.may_differ)
             report.note(fmt::format("{}-{}: {}", row.topic, row.index.value(), row.reason));
     }
     report.add_sync_state(sync_state(mirror.name), destination_.now());
@@ -384,7 +384,8 @@ Task<Status> Commands::fail_over(const Definition& mirror, const Command& comman
         const std::vector<PartitionRow> now = co_await rows_of(mirror.name, topics, after);
         for (size_t i = 0; i < rows.size(); ++i) {
             rows[i].state = "promoted";
-            rows[i].reason = now[i].log_end < 0 ? "its leader here does not respond" : "";
+            rows[i].reason = now[i].may_differ ? now[i].reason : "";
+            if (now[i].log_end < 0) rows[i].reason = "its leader here does not respond";
         }
         if (const auto down = std::ranges::count(now, -1, &PartitionRow::log_end); down > 0)
             report.set_obstacle(fmt::format(

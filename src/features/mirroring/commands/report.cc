@@ -12,11 +12,15 @@ void write_known(JsonWriter& out, std::string_view name, int64_t value) {
     out.key(name).raw(value < 0 ? "null" : std::to_string(value));
 }
 
+std::string_view stop_reason(const ConfigValues& entry) {
+    return text_in(entry, entry.contains(key::kStopped) ? key::kStopped : key::kUnconfirmed);
+}
+
 void describe_copy(PartitionRow& row,
                    const ConfigValues& entry,
                    const PartitionStatus* status,
                    Instant now) {
-    row.reason = text_in(entry, entry.contains(key::kStopped) ? key::kStopped : key::kUnconfirmed);
+    row.reason = stop_reason(entry);
     if (!row.reason.empty() || (status != nullptr && status->is_stopped)) row.state = "stopped";
     if (row.reason.empty())
         row.reason = status != nullptr ? status->reason : "its leader here does not respond";
@@ -36,6 +40,11 @@ void describe_promoted(PartitionRow& row, const ConfigValues& entry) {
     if (end && row.source_end >= 0) row.lag = std::max<int64_t>(row.source_end - *end, 0);
     if (row.lag > 0)
         row.reason = fmt::format("the source's records from offset {} on are not here", *end);
+    row.may_differ = entry.contains(key::kStopped) || entry.contains(key::kUnconfirmed);
+    if (!row.may_differ && !(row.lag > 0 && entry.contains(key::kAcceptedEnd))) return;
+    row.reason = "the source may have other records at any offset, so save all of them";
+    if (const std::string_view stop = stop_reason(entry); !stop.empty())
+        row.reason += fmt::format("; the copy had stopped because {}", stop);
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ struct PartitionRow {
     int64_t lag = -1;
     int64_t lag_seconds = -1;
     std::string reason{};
+    /// It was promoted although the source may have other records below the local end.
+    bool may_differ = false;
 };
 
 std::vector<PartitionRow> partition_rows(const MetadataImage& image,

@@ -167,9 +167,10 @@ void PartitionCopy::learn_range(Offset start, Offset end, const LocalLog& log, I
     if (!shorter_since_) shorter_since_ = now;
     // This stop ends by itself if the source gets the same records back.
     if (now - *shorter_since_ >= kShorterTimeout && text_in(entry_, key::kUnconfirmed).empty())
-        entry_[key::kUnconfirmed] =
-            fmt::format("the source's log is shorter than this copy: it lacks the offsets {} to {}",
-                        end.value(), log.end.value() - 1);
+        entry_[key::kUnconfirmed] = fmt::format(
+            "the source's log is shorter than this copy: it lacks the offsets {} to {}, and may "
+            "differ below them",
+            end.value(), log.end.value() - 1);
 }
 
 void PartitionCopy::report(const LocalLog& log, PartitionStatus& status) {

@@ -128,8 +128,11 @@ std::vector<std::string> notes_on_older_records(const MetadataImage& image,
             notes.push_back(
                 fmt::format("{}-{} starts {} offset(s) later than at the source, and those older "
                             "records are not copied: "
-                            "to get them, delete the local topic before it is promoted",
-                            topic->name, partition.index.value(), status.only_at_source));
+                            "{}",
+                            topic->name, partition.index.value(), status.only_at_source,
+                            MirroredTopic(image, topic->name).is_read_only()
+                                ? "to get them, delete the local topic before it is promoted"
+                                : "save them at the source"));
     }
     return notes;
 }

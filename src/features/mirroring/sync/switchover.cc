@@ -53,6 +53,8 @@ Task<Result<Survey>> switch_over(Destination& destination,
             if (status == before.end()) continue;
             keys.push_back(status->first);
             items.push_back(end_item(status->first, status->second.high_watermark));
+            // The logs were just compared, and the leader may not have stored that yet.
+            if (command.verb == "promote") items.back().removed = {key::kUnconfirmed};
         }
     }
     if (command.all_topics)

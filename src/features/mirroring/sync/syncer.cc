@@ -299,7 +299,8 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
         }
     }
     if (destination_.services().node.faults.planted("mirror-trusts-leader")) copied.clear();
-    const auto followers = co_await source_.follower_ends(snapshot.cluster, copied);
+    const FollowerEnds followers = co_await source_.follower_ends(snapshot.cluster, copied);
+    set_problem("the source's ends", followers.status);
     const auto ends = co_await source_.offsets(snapshot.cluster, names, client::kLogEnd);
     if (!ends.empty()) ends_read_at_ = destination_.now();
     Offsets known;
@@ -308,10 +309,11 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
         if (slice.is_over()) co_await slice.yield();
         const auto& [key, is_copied] = keys[i];
         const Offset end = ends.contains(names[i]) ? ends.at(names[i]) : kNoOffset;
-        if (end != kNoOffset) known[key] = end;
+        const auto follower = followers.highest.find(names[i]);
+        const Offset other = follower == followers.highest.end() ? end : follower->second;
+        if (end != kNoOffset) known[key] = std::max(end, other);
         if (is_copied) {
-            snapshot.reading.ends[key] =
-                followers.contains(names[i]) ? higher_end(end, followers.at(names[i])) : end;
+            snapshot.reading.ends[key] = higher_end(end, other);
         } else if (const auto promoted =
                        number_in(entry.of(key.topic_id, key.index), key::kPromotedEnd)) {
             late += std::clamp<int64_t>(end.value() - *promoted, 0, INT32_MAX);

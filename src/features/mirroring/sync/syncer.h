@@ -35,7 +35,7 @@ struct SyncState {
     std::map<std::string, std::string> problems;
     std::vector<std::string> notes;
     std::map<std::string, GroupStatus> groups;
-    /// The source's high watermarks, also of paused, stopped and promoted partitions.
+    /// The source's ends, also of paused, stopped and promoted partitions.
     Offsets source_ends;
     int64_t offsets_after_promotion = 0;
 };
