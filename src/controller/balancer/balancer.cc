@@ -57,6 +57,7 @@ BalancerStatus status_of(const Plan& plan,
 Balancer::Balancer(const controller::Controller& controller, Instant now)
     : controller_(controller), seen_{.began = now, .last_change = now} {
     observe(now);
+    seen_.departures = stored_departures(controller.image(), now);
 }
 
 void Balancer::observe(Instant now) {
@@ -101,6 +102,7 @@ void Balancer::adopt(Plan plan) {
     plan_ = std::move(plan);
     seen_.offline = plan_.offline;
     seen_.loads = plan_.loads;
+    checks_departures_ = true;
     std::erase_if(seen_.departures, [this](const auto& one) {
         return (seen_.loads->sampled_at() - one.second) / LoadHistory::kLongHold >
                options_.interval;
@@ -247,6 +249,12 @@ Balancer::Effects Balancer::next(Instant now) {
     });
     if (!is_stale_) start_moves(running, now, effects);
     track_progress(running, now);
+    // They change only with a move or a plan.
+    if (std::exchange(checks_departures_, false) || !effects.records.empty()) {
+        const auto changes = departure_changes(image, seen_.departures);
+        effects.records.insert(effects.records.end(), changes.begin(), changes.end());
+        checks_departures_ = !changes.empty();
+    }
     const std::string* const stored =
         image.config_value(metadata::ResourceType::broker, "", metadata::kBalancerMoves);
     const std::string listed = metadata::encode_moves(running);

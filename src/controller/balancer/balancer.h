@@ -92,6 +92,8 @@ private:
     std::set<BrokerId> active_;
     Plan plan_;
     bool is_stale_ = true;
+    /// Those in the metadata may differ.
+    bool checks_departures_ = false;
     std::map<PartitionId, Progress> progress_;
 };
 

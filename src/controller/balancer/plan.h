@@ -18,6 +18,7 @@
 #include <tuple>
 #include <vector>
 
+#include "controller/balancer/departures.h"
 #include "controller/balancer/load_history.h"
 #include "ottla/settings.h"
 #include "protocol/list_partition_reassignments.h"
@@ -62,8 +63,8 @@ struct Observations {
     std::shared_ptr<const OfflineReplicas> offline = std::make_shared<OfflineReplicas>();
     Usage usage;
     std::shared_ptr<const LoadHistory> loads = std::make_shared<LoadHistory>();
-    /// When a replica (true) or a leadership left a broker for its load. It does not return there for evenness.
-    std::map<std::tuple<PartitionId, BrokerId, bool>, Instant> departures{};
+    /// They do not return for evenness.
+    Departures departures{};
 
     /// Of a broker that is not active.
     [[nodiscard]] Instant down_at(BrokerId broker) const;

@@ -294,6 +294,24 @@ TEST_F(LoadTest, TrafficIsEvenedOutByLeadersAloneOnceItHasLasted) {
     expect_even(kServed);
 }
 
+TEST_F(LoadTest, ANewControllerMovesNothingBackUntilTheDepartureExpires) {
+    start("--");
+    for (const char* const name : {"a", "b"}) create(assigned(name, {{0, {1, 2}}}));
+    for (const char* const name : {"c", "d"}) create(assigned(name, {{0, {2, 1}}}));
+    loads["a"] = {0, 0, 9 * kMb};
+    for (const char* const name : {"b", "c", "d"}) loads[name] = {0, 0, 3 * kMb};
+    ASSERT_EQ(run(30), 1U);
+    ASSERT_EQ(partition("b", 0).leader, BrokerId{2});
+    balancer.emplace(controller, now);
+    loads["a"] = loads["b"];
+    set("excluded.topics", "c,d");
+    EXPECT_EQ(run(30), 0U);
+    pass(37 * 3600);
+    EXPECT_TRUE(stored_departures(controller.image(), now).empty());
+    run(30);
+    EXPECT_EQ(partition("b", 0).leader, BrokerId{1});
+}
+
 TEST_F(LoadTest, APartitionThatIsTooLargeForAnyBrokerStaysAndIsExplained) {
     start("---");
     create(topic("t", 1, 2));
