@@ -125,6 +125,8 @@ bool BatchFilter::is_last_of_producer(const BatchView& batch) const {
     if (known == producers_.end()) return false;
     const LastOfProducer& last = known->second;
     if (last.any) return !batch.is_control();
+    // A full map ends within a segment, whose aborted batches are dropped beyond that point too.
+    if (!batch.is_control() && batch.last_offset() >= rules_.map_end) return true;
     if (last.last_data != kNoOffset) return batch.last_offset() == last.last_data;
     return batch.is_control() && batch.producer_epoch() == last.epoch;
 }

@@ -349,6 +349,17 @@ TEST(BatchFilter, TheLastBatchOfAProducerStaysEmptyForItsSequence) {
     EXPECT_EQ(log.text(), "3:a=4");
 }
 
+TEST(BatchFilter, AnAbortedBatchBeyondAFullMapStaysEmptyForItsSequence) {
+    Cleaning log;
+    log.add({{"a", "1"}}, log.producer(5, true));
+    log.add({{"b", "1"}}, log.producer(5, true));
+    log.mark(5, false);
+    log.rules.map_end = log.rules.end = Offset{1};
+    log.producers[ProducerId{5}] = {Offset{0}, ProducerEpoch{1}};  // The last one in the map.
+    log.clean(1000, {{ProducerId{5}, Offset{0}, Offset{2}, Offset{3}}});
+    EXPECT_EQ(log.text(), "[0] [1] 2:marker");
+}
+
 TEST(BatchFilter, TheLastBatchOfTheCleaningStaysForItsOffset) {
     Cleaning log;
     log.add({{"a", "1"}, {"a", std::nullopt}});
