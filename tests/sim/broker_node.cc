@@ -45,6 +45,7 @@ public:
     [[nodiscard]] bool is_serving() const { return serving_; }
     [[nodiscard]] bool has_ended() const { return ended_; }
     [[nodiscard]] bool is_stopping() const { return stopping_; }
+    void give_up_start() { broker_->give_up_start(); }
     void begin_stop() { process_.runtime(0).spawn(stop()); }
 
 private:
@@ -137,12 +138,16 @@ void BrokerNode::write(LogLevel level, std::string_view line) {
 
 void BrokerNode::stop() {
     if (!process.is_running()) return;
-    const BrokerProgram* program = program_of(process);
+    BrokerProgram* const program = program_of(process);
     const Duration limit = cluster_.world.now() + kStopLimit;
-    // Whoever stops a broker that still starts has to wait for it, as the program itself does.
     bool begun = false;
     while (!program->has_ended() && cluster_.world.now() < limit) {
         if (!begun) begun = begin_stop();
+        // A start that waits for disk space ends only on request, as the program makes it at a signal.
+        if (!begun && cluster_.world.now() > limit - (kStopLimit / 2)) {
+            program->give_up_start();
+            begun = true;
+        }
         if (!cluster_.world.step()) break;
     }
     if (!program->has_ended()) {
