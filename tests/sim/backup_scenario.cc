@@ -297,6 +297,8 @@ private:
     }
     void purge_topics() {
         settle();
+        // The shared packs are read and written again, and that has to end well before they expire.
+        store_.bytes_per_second = 1'000'000;
         const WallTime before = laptop_.runtime(0).wall_time();
         for (const char* const topic : {"purged-archive", "purged-table"})
             insist(&BackupRun::purge, topic, brokers_);
