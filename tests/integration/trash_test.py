@@ -146,7 +146,9 @@ class OneNode(Case):
         self.assertRegex(audit.read_text(), '"denied".*"ALTER".*"purge orders')
 
     def on_small_disk(self):
-        self.enterContext(mock.patch("disk_full_test.SIZE", 512 << 20))
+        """The trash gives way at 640 MiB used, and writes fail at 896. The journal grows with the flusher's delay, to
+        about 220 MiB, so both the first limit and the gap leave room for that."""
+        self.enterContext(mock.patch("disk_full_test.SIZE", 1 << 30))
         return self.enterContext(Broker("ottla.shards=1", directory=self.enterContext(small_disk())))
 
     def test_the_oldest_topic_gives_way_before_a_write_fails(self):
@@ -193,7 +195,7 @@ class OneNode(Case):
     def test_a_start_on_a_full_disk_takes_space_from_the_trash(self):
         node = self.on_small_disk()
         create(node, "orders", [])
-        produce(node, "orders", LINES * 60)
+        produce(node, "orders", LINES * 90)
         delete(node)
         self.assertEqual(trash(node, "complete"), [(True,)])
         node.stop()

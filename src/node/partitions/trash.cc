@@ -283,8 +283,7 @@ Task<> Trash::run() {
         for (const auto& [path, id] : directories_) {
             if (entries_.empty()) break;
             int64_t left = co_await headroom(path);
-            if (left < 0) co_await make_space(path);
-            if (left < 0) left = co_await headroom(path);
+            if (left < 0) left = co_await make_space(path);
             const Duration until_pressed = std::chrono::milliseconds(left / kMaxBytesPerMs);
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
@@ -345,7 +344,7 @@ Task<int64_t> Trash::headroom(std::string log_dir) {
     co_return std::min(left, bounded(space->free) - (bounded(size) / 100 * percent));
 }
 
-Task<> Trash::make_space(std::string log_dir) {
+Task<int64_t> Trash::make_space(std::string log_dir) {
     const std::vector<Key> keys = co_await keys_of({});
     // What has left the trash anyway goes first.
     co_await remove_all(keys, /*needs_space=*/false);
@@ -363,7 +362,7 @@ Task<> Trash::make_space(std::string log_dir) {
     }
     for (auto& [topic, logs] : oldest_first) {
         const int64_t left = co_await headroom(log_dir);
-        if (left >= 0 || background_.is_stopped()) break;
+        if (left >= 0 || background_.is_stopped()) co_return left;
         log_.write(
             LogLevel::warning,
             fmt::format(
@@ -371,6 +370,7 @@ Task<> Trash::make_space(std::string log_dir) {
                 log_dir, logs.size(), std::get<std::string>(topic)));
         co_await remove_all(std::move(logs), /*needs_space=*/true);
     }
+    co_return co_await headroom(log_dir);
 }
 
 }  // namespace ottla::node

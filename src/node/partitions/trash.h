@@ -83,8 +83,9 @@ private:
     Task<> remove_all(std::vector<Key> keys, bool needs_space);
     /// How much more may be written to a directory before the trash has to give way.
     Task<int64_t> headroom(std::string log_dir);
-    /// Removes deleted topics, oldest first, until there is headroom.
-    Task<> make_space(std::string log_dir);
+    /// Removes deleted topics, oldest first, until there is headroom. Returns the headroom, which
+    /// is negative only if nothing more can be removed.
+    Task<int64_t> make_space(std::string log_dir);
 
     const broker::Services& services_;
     Runtime& runtime_;
