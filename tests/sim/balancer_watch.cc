@@ -111,7 +111,7 @@ void BalancerWatch::check_end(const BalancerMove& move, const metadata::Metadata
 
 template <class Condition>
 void BalancerWatch::run_until(const char* what, Condition condition) {
-    const Duration end = cluster_.world.now() + std::chrono::seconds(300);
+    const Duration end = cluster_.world.now() + kMovesTimeout;
     ++cluster_.clients_running;
     while (cluster_.goes_on() && !condition()) {
         cluster_.run_for(std::chrono::milliseconds(10));

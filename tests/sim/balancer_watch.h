@@ -18,6 +18,8 @@ namespace ottla::sim {
 class BalancerWatch {
 public:
     static constexpr std::chrono::milliseconds kRepairDelay{9000};
+    /// For a series of throttled moves, whose new replicas are out of sync meanwhile.
+    static constexpr std::chrono::seconds kMovesTimeout{300};
 
     /// Six brokers, and a balancer in mode full with short delays.
     static void configure(ClusterOptions& options);

@@ -147,9 +147,9 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
     }
 }
 
-void wait_for_calm(ClusterWorld& cluster) {
+void wait_for_calm(ClusterWorld& cluster, Duration limit = std::chrono::seconds(120)) {
     start_calm_watch(cluster);
-    if (!cluster.run_to_end(std::chrono::seconds(120))) {
+    if (!cluster.run_to_end(limit)) {
         cluster.history.fail(
             "liveness: replicas are still out of sync long after all faults ended");
     }
@@ -297,7 +297,7 @@ ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options) {
     faults.keep_away(BalancerWatch::kRepairDelay + draw_span(cluster.random, 1'000, 6'000));
     cluster.run_for(BalancerWatch::kRepairDelay);
     work_under_faults(cluster, faults);
-    if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (cluster.failure().empty()) wait_for_calm(cluster, BalancerWatch::kMovesTimeout);
     balancer.expect_rest();
     balancer.restart_all();
     if (can_spare_a_node(cluster)) balancer.shrink();

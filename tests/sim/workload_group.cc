@@ -17,6 +17,8 @@ namespace ottla::sim {
 namespace {
 
 constexpr const char* kGroup = "group";
+/// Each costs the member up to 15 s, which count against the time limit of a scenario.
+constexpr uint32_t kMaxStalls = 4;
 
 /// Codes after which a member joins again, without its id after the last two.
 bool asks_to_join(ErrorCode code) {
@@ -57,7 +59,7 @@ private:
             CO_TRY(positions[partition], co_await fetch(partition));
         }
         while (goes_on() && steps_ < kSteps) {
-            const bool stalls = random_.below(30) == 0;
+            const bool stalls = random_.below(30) == 0 && ++stalls_ <= kMaxStalls;
             co_await pause(stalls);
             const bool asks_first = !stalls && random_.below(3) != 0;
             if (asks_first || positions.empty()) CO_TRY_STATUS(co_await heartbeat());
@@ -131,6 +133,7 @@ private:
     }
 
     uint32_t joins_ = 0;
+    uint32_t stalls_ = 0;
 };
 
 }  // namespace
