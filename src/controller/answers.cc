@@ -212,7 +212,7 @@ Result<EncodedDecision> decide_encoded(Controller& controller,
     auto decision = decide_one(controller, request, at);
     return EncodedDecision{std::move(decision.records),
                            protocol::encode(ask.version, decision.response).flatten(),
-                           decision.atomic};
+                           decision.atomic, std::move(decision.warning)};
 }
 
 enum class RequestKind : uint8_t { from_node, administration, administration_with_sessions };

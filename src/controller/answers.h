@@ -26,6 +26,7 @@ struct EncodedDecision {
     std::vector<protocol::MetadataRecord> records;
     Buffer answer;
     bool atomic = true;
+    std::string warning{};
 };
 
 /// Whether only brokers and controllers send this request, for themselves.

@@ -30,6 +30,7 @@ template <class Response>
 Decision<Response> refused(const Error& error) {
     Decision<Response> decision;
     decision.response.error_code = wire_code(error.code);
+    if (error.code == ErrorCode::unsupported_version) decision.warning = error.detail;
     return decision;
 }
 

@@ -5,6 +5,7 @@
 // pure
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "protocol/metadata_records.h"
@@ -17,6 +18,8 @@ struct Decision {
     Response response;
     /// The records take effect together (decision_batches.h). Otherwise any prefix that a crash leaves makes sense.
     bool atomic = true;
+    /// Why a registration was refused, for the controller's log: the response has no field for it.
+    std::string warning{};
 };
 
 /// What one request may ask for, as in Kafka: more is refused instead of filling a batch.

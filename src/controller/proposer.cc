@@ -6,6 +6,7 @@
 #include "controller/decision_batches.h"
 #include "controller/delegation_tokens.h"
 #include "metadata/changes.h"
+#include "ottla/log.h"
 #include "ottla/workers.h"
 #include "security/crypto.h"
 
@@ -70,15 +71,16 @@ Proposer::Proposer(Runtime& runtime,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
-                   const TestFaults& faults)
+                   const raft::RaftOptions& options)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),
       raft_(raft),
+      log_(options.log),
       quotas_(quota_windows(settings)),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
-    if (faults.small_metadata_batches)
+    if (options.faults.small_metadata_batches)
         limits_.records = max_inline_records_ = max_inline_partitions_ = 2;
 }
 
@@ -137,6 +139,11 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
     if (on_worker && uses_sessions(request.key)) copy.emplace(controller_.copy_for_elections());
     Controller& decider = copy ? *copy : controller_;
     Result<EncodedDecision> decision = co_await decide_request(decider, request, epoch, on_worker);
+    if (log_ != nullptr && decision && !decision->warning.empty() &&
+        runtime_.now() >= next_warning_) {
+        next_warning_ = runtime_.now() + std::chrono::seconds(5);  // A Kafka broker keeps trying.
+        log_->write(LogLevel::warning, "refused a registration: " + decision->warning);
+    }
     copy.reset();  // Or it would be the last owner of the image, and free it on this thread.
     Result<bool> written = false;
     if (decision) written = co_await write(*decision, epoch);

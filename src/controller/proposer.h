@@ -37,7 +37,7 @@ public:
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
-             const TestFaults& faults);
+             const raft::RaftOptions& options);
 
     /// Waits until no work of an earlier epoch is left, and gives the controller this image.
     Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
@@ -79,6 +79,8 @@ private:
     Gate& gate_;
     Controller& controller_;
     raft::RaftDriver& raft_;
+    Logger* log_;
+    Instant next_warning_;
     MutationQuotas quotas_;
     raft::BatchLimits limits_;
     /// A decision with more records is encoded, replayed and freed by a worker.

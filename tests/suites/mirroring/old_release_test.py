@@ -49,6 +49,7 @@ class OldRelease(unittest.TestCase):
         old.lines.clear()
         old.spawn()
         old.wait_for_log("UNSUPPORTED_VERSION")
+        wait_until(lambda: any("delete mirror m first" in line for node in cluster.nodes for line in node.lines))
         self.assertEqual(len(rows(cluster, "broker list")), 3)
         do(cluster, "mirror failover m --all-topics --execute")
         do(cluster, "mirror delete m")
