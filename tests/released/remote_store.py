@@ -35,11 +35,17 @@ def write(load):
             load.write(TOPIC, 0, [(None, REMOTE_VALUE), (b"k", b"hour-%d" % hour)], hour=hour, attributes=attributes)
     load.write(TOPIC, 0, [(None, b"local")], hour=HOURS[-1])
     active = offset_at(cluster, LOG_END) - 1
-    eventually(lambda: expect(local_segments(cluster) == {f"{active:020}.log"}, "closed segments are still local"))
+    eventually(lambda: expect_only_segment(cluster, active))
     request = {"topics": [{"name": TOPIC, "partitions": [{"partition_index": 0, "offset": 1}]}], "timeout_ms": 30_000}
     cluster.call("DeleteRecords", 2, request, cluster.leader(TOPIC, 0))
     workload.commit(cluster, READER, 6, topic=TOPIC)
     del load.acknowledged[TOPIC, 0, 0]
+
+
+def expect_only_segment(cluster, base):
+    found = sorted(str(path.relative_to(cluster.directory)) for path in cluster.directory.glob(f"*/{TOPIC}-0/*.log"))
+    problem = f"expected only segment {base}, found {found}; the last upload is {offset_at(cluster, LAST_UPLOADED)}"
+    expect(local_segments(cluster) == {f"{base:020}.log"}, problem)
 
 
 def local_segments(cluster):

@@ -139,8 +139,9 @@ Task<Status> Ownership::check_identity(bool has_backup) {
     if (!unidentified_since_) unidentified_since_ = store_.runtime().now();
     const broker::StoreUse use = co_await logs_.store_use();
     const Duration waited = store_.runtime().now() - *unidentified_since_;
-    if (!use.is_current && (!has_backup || waited < kIdentityTimeout))
-        co_return fail(ErrorCode::would_block, "__remote_log_metadata is not available");
+    if (!use.is_current && waited < kIdentityTimeout) co_return fail(ErrorCode::would_block);
+    if (!use.is_current && !has_backup)
+        co_return fail(ErrorCode::replica_not_available, "__remote_log_metadata is not available");
     CO_TRY(std::string mismatch, co_await find_mismatch(use, has_backup));
     const int64_t rank = broker_rank(services_.metadata.image(), services_.node.id);
     if (!has_backup && !use.newest && !use.is_claimed && rank > 0) {
