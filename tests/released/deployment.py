@@ -56,6 +56,8 @@ MIRRORS = TRASH  # They came with the same release, and have no broker setting.
 CENTURY_MS = 100 * 365 * 86_400_000
 REMOTE_STORE_SETTINGS = [
     "remote.log.manager.task.interval.ms=200",
+    # It removes the files of a segment that was uploaded before it was flushed.
+    "log.retention.check.interval.ms=5000",
     "rlmm.config.remote.log.metadata.topic.num.partitions=2",
     "ottla.backup.key=backup-key",
 ]
