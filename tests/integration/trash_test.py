@@ -146,8 +146,8 @@ class OneNode(Case):
         self.assertRegex(audit.read_text(), '"denied".*"ALTER".*"purge orders')
 
     def on_small_disk(self):
-        """The trash gives way at 640 MiB used, and writes fail at 896. The journal grows with the flusher's delay, to
-        about 220 MiB, so both the first limit and the gap leave room for that."""
+        """The trash gives way at 640 MiB used, and writes fail at 896. The journal grows with the flusher's delay,
+        so both the first limit and the gap leave room for well over its 128 MiB of entries."""
         self.enterContext(mock.patch("disk_full_test.SIZE", 1 << 30))
         return self.enterContext(Broker("ottla.shards=1", directory=self.enterContext(small_disk())))
 

@@ -76,11 +76,10 @@ class Mishap(s3_test.OnS3):
 
     def assert_restores(self, node, tiered, compacted, *options):
         restore(node, *options)
-        last = points(node)[-1]["time"]
         node.start()
         self.assertEqual((consume(node, "t"), consume(node, "table")), (tiered, compacted))
         if "--rehearse" not in options:  # The restore has ended once the new cluster has written a point.
-            wait_until(lambda: points(node)[-1]["time"] != last)
+            wait_for_points(node, 1)
 
 
 class History(Mishap):
