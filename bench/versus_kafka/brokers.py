@@ -86,7 +86,8 @@ class Ottla(Broker):
     def __init__(self, parent, programs, overrides=()):
         super().__init__(parent)
         self.programs = programs
-        self.overrides = overrides
+        # The trash would keep the topics of earlier rounds, and fill the disk that both brokers share.
+        self.overrides = ["ottla.trash.retention.ms=0", *overrides]
 
     def prepare(self):
         """Nothing: an empty directory formats itself, and that is part of what `start` costs."""

@@ -89,7 +89,7 @@ def measure(bench: measures.Bench, system: str) -> Iterator[Steps]:
             with pathlib.Path(broker.directory, "kafka.properties").open("a", encoding="utf-8") as properties:
                 properties.write(BACKOFF + "\n")
         else:
-            broker.overrides = OVERRIDES
+            broker.overrides += OVERRIDES
         broker.start()
         bench.load(broker, "first", "first", "--partitions", 1)
         compact(bench, broker, KEYS + KEYS // 10)

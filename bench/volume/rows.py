@@ -140,7 +140,7 @@ def old_records(stage: Stage) -> Figures:
 
 def after_deletion(stage: Stage) -> Figures:
     """no limits: a quiet client beside 32 producers, just after a topic of 500 partitions was deleted"""
-    with stage.running(UNLIMITED, "ottla.trash.retention.ms=0"):
+    with stage.running(UNLIMITED):
         stage.finish(stage.start(f"fill gone --partitions 500 {LARGE_BATCHES} --records 1500000 --connections 32 "
                                  "--seconds 600"))
         timing = "--warmup 1 --seconds 4"
