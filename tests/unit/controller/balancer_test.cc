@@ -302,6 +302,10 @@ TEST_F(LoadTest, ANewControllerMovesNothingBackUntilTheDepartureExpires) {
     for (const char* const name : {"b", "c", "d"}) loads[name] = {0, 0, 3 * kMb};
     ASSERT_EQ(run(30), 1U);
     ASSERT_EQ(partition("b", 0).leader, BrokerId{2});
+    // Released in this form (docs/FORMATS.md), which no archive of tests/released has.
+    const std::string stored = "#balancer/" + to_string(controller.image().topic("b")->id) + ",0,1";
+    EXPECT_EQ(controller.image().config(metadata::ResourceType::topic, stored),
+              (metadata::ConfigValues{{"leader", "left"}}));
     balancer.emplace(controller, now);
     loads["a"] = loads["b"];
     set("excluded.topics", "c,d");
