@@ -125,11 +125,12 @@ class Run:
         self.check_loops()
         wait_for(lambda: all(reader.seen == ledger for reader in self.readers), "the groups have read the ledger")
         self.cluster.wait_in_sync()
-        check_replicas(self.cluster, writer.acknowledged, transactor.table)
+        check_replicas(self.cluster, writer.acknowledged, writer.late, transactor.table)
         self.check_loops()
         self.check_nodes()
         assert all(metric(node, "ottla_remote_downloaded_bytes_total") for node in self.cluster.nodes)
         say(f"all replicas agree on {writer.count} records and {transactor.count} transactions")
+        say(f"{len(writer.late)} records were acknowledged after more than {EXPIRY_SECONDS} s")
 
     def finish(self):
         self.writing_ends.set()

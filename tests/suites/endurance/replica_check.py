@@ -60,18 +60,31 @@ def span(rows):
     return f"{len(rows)} records from offset {rows[0][0]} to {rows[-1][0]}" if rows else "no records"
 
 
-def check_replicas(cluster, acknowledged, table):
+def check_acknowledged(name, rows, acknowledged, late):
+    """The rows are the acknowledged values in their order. Only a late value may appear again."""
+    expected, seen = iter(acknowledged), set()
+    for offset, _, value in rows:
+        if value in seen:
+            assert value in late, f"{name} has {value} again at offset {offset}"
+        else:
+            wanted = next(expected, None)
+            assert value == wanted, f"{name} has {value} at offset {offset}, and {wanted} was acknowledged"
+            seen.add(value)
+    assert len(seen) == len(acknowledged), f"{name} has {span(rows)}, and {len(acknowledged)} were acknowledged"
+
+
+def check_replicas(cluster, acknowledged, late, table):
     topics = sorted({COMPACTED, EXPIRING, BACKLOG, *INTERNAL, *(topic for topic, _ in acknowledged)})
     earlier = None
     for number in (1, 2, 3, 1):
         make_leader(cluster, topics, number)
         found = read_all(cluster, topics)
         for place, values in acknowledged.items():
-            assert [row[2] for row in found[place]] == values, f"node {number}: {place} is not what was acknowledged"
+            check_acknowledged(f"node {number}: {place}", found[place], values, late)
         wrong = {(key, value) for key, (_, value) in table_of(found, COMPACTED).items()} ^ table.items()
         assert not wrong, f"node {number}: {len(wrong)} keys of {COMPACTED} are wrong: {sorted(wrong)[:5]}"
         if earlier:
-            for place in cluster.partitions([EXPIRING, BACKLOG]):
+            for place in [*cluster.partitions([EXPIRING, BACKLOG]), *acknowledged]:
                 rows, before = found[place], earlier[place]
                 # Each replica applies retention to its own segments, so a new leader's log can start later. Followers
                 # take over that start, so node 1 must have it when it leads again.
