@@ -232,8 +232,10 @@ Task<Status> PointReader::read_head(RestoredPartition& partition, uint32_t gener
         co_return fail(ErrorCode::not_found, folder + " has parts, but no head");
     if (object == nullptr) co_return Status();
     CO_TRY(remote::PartitionBackup head, co_await store_.read_partition_head(*object));
-    if (!stored || !at_ || head.written <= *at_)
-        partition.stored = std::make_shared<const remote::PartitionBackup>(std::move(head));
+    const bool is_later = at_ && head.written > *at_;
+    if (stored && is_later) co_return Status();
+    partition.is_later_than_requested = is_later;
+    partition.stored = std::make_shared<const remote::PartitionBackup>(std::move(head));
     co_return Status();
 }
 

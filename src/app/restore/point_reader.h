@@ -43,6 +43,8 @@ public:
 
     /// First. It fails if the store has no backup.
     Task<Status> open();
+    /// Later reads are those of a restore with this `--at`.
+    void set_time(std::optional<WallTime> at) { at_ = at; }
     /// The oldest first.
     [[nodiscard]] const std::vector<ListedPoint>& points() const { return points_; }
     [[nodiscard]] const StoreIndex& index() const { return index_; }
@@ -65,7 +67,7 @@ private:
     Task<Status> verify_pack(std::vector<remote::Extent> extents);
 
     remote::BackupStore& store_;
-    const std::optional<WallTime> at_;
+    std::optional<WallTime> at_;
     StoreIndex index_;
     std::vector<ListedPoint> points_;
     std::map<Uuid, WallTime> purged_;

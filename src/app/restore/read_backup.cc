@@ -121,6 +121,7 @@ public:
         CO_TRY_STATUS(unseal_secrets(plan, password));
         CO_TRY_STATUS(keep_retention(plan));
         note_unsaved_partitions(plan);
+        warn_of_later_partitions(plan);
         CO_TRY_STATUS(co_await read_share_states(plan));
         CO_TRY_STATUS(co_await note_store(plan));
         co_return plan;
@@ -231,6 +232,16 @@ private:
                 plan.retention.emplace(setting::kOttlaRemoteRetentionPaused.name, "true");
             }
         }
+    }
+
+    void warn_of_later_partitions(const RestorePlan& plan) {
+        constexpr auto kIsLater = &RestoredPartition::is_later_than_requested;
+        const auto first = std::ranges::find_if(plan.partitions, kIsLater);
+        if (first == plan.partitions.end()) return;
+        context_.warn(
+            fmt::format("{} partition(s), first {}, come back as of a later time than --at: their "
+                        "leader ran version 0.3, which keeps only its newest backup",
+                        std::ranges::count_if(plan.partitions, kIsLater), first->label()));
     }
 
     Task<Status> complete(RestoredPartition& partition) {

@@ -53,6 +53,8 @@ Task<Status> list_points(remote::BackupStore& store, OutputFormat format) {
         return text.empty() ? Cell(std::monostate()) : Cell(text);
     };
     for (const ListedPoint& listed : reader.points()) {
+        const bool is_newest = &listed == &reader.points().back();
+        reader.set_time(is_newest ? std::nullopt : std::optional(listed.name.time));
         CO_TRY(const ReadPoint point, co_await reader.read_and_verify(listed));
         CO_TRY(const std::string why, co_await reader.why_held(listed.name));
         int64_t offsets = 0;

@@ -27,6 +27,8 @@ struct RestoredPartition {
     std::vector<remote::RemoteSegment> segments;
     Buffer producer_snapshot;
     std::string damage;
+    /// Its only backup is a head of version 0.3 that was written after the time of `--at`.
+    bool is_later_than_requested = false;
 
     [[nodiscard]] bool is_copy() const {
         return head.kind == remote::PartitionBackup::Kind::batches;

@@ -2,6 +2,7 @@
 """The backup in the remote store can be restored at each step of a rolling upgrade, and of the way back."""
 
 import concurrent.futures
+import datetime
 import os
 import pathlib
 import tempfile
@@ -17,6 +18,7 @@ from tiered import (
     doctor,
     lose_disks,
     orphans,
+    points,
     produce,
     restore,
     three_nodes,
@@ -73,6 +75,28 @@ class Backup(unittest.TestCase):
         wait_until(lambda: not any((self.store / ".ottla" / name).exists() for name in ("metadata", "partitions")))
         cli(cluster, "config", "alter", "brokers", "--set", "ottla.backup.retention.ms=60000")
         self.rehearse()
+
+    def test_going_back_does_not_change_the_listed_offsets_of_earlier_points(self):
+        def listed():
+            return {row["time"]: row["offsets"] for row in points(node)}
+
+        node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
+        self.write(node, 1)
+        use(node, OTTLA).restart("stop")
+        self.write(node, 1)
+        time, offsets = max(listed().items())
+        use(node, OLD).restart("stop")
+        self.write(node, 1)
+        after = listed()
+        self.assertEqual((after[time], after[max(after)]), (offsets, offsets + 2))
+
+    def test_a_restore_warns_of_an_old_backup_that_is_later_than_the_requested_time(self):
+        node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
+        self.write(node, 1)
+        options = ["--dry-run", "--at", datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")]
+        self.assertNotIn(b"later time", restore(node, *options).stderr)
+        self.write(node, 1)
+        self.assertIn(b"2 partition(s), first t-0, come back as of a later time", restore(node, *options).stderr)
 
     def test_a_dry_run_follows_the_heads_that_a_running_old_broker_replaces(self):
         node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
