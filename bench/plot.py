@@ -26,6 +26,7 @@ PLOTTED = {
     "Produce throughput, 64 KB batches": (("bytes", "in_mb_s"), True),
     "Throughput under overload": (("overload", "mb_s"), True),
     "Fetch throughput, records read before": (("bytes", "again_mb_s"), True),
+    "Fetch throughput, first read": (("bytes", "out_mb_s"), True),
     "Produce latency p99 under overload": (("overload", "p99_ms"), False),
 }
 
