@@ -2,5 +2,5 @@
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 add_test(NAME integration_released COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released_test.py)
 # COST starts this longest test first, also in a new build tree.
-set_tests_properties(integration_released PROPERTIES LABELS "integration;short" TIMEOUT 900 COST 300
+set_tests_properties(integration_released PROPERTIES LABELS "integration;short" TIMEOUT 600 COST 300
     ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
