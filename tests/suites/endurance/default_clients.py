@@ -5,7 +5,6 @@ A client's `step` is called in a loop on a thread of its own."""
 import collections
 
 from librdkafka import kafka
-from limited_cluster import EXPIRY_SECONDS
 
 LEDGER, COMPACTED, EXPIRING, BACKLOG = "ledger", "compacted", "expiring", "backlog"
 # Like the backlog, but read from the remote store.
@@ -26,17 +25,14 @@ class Writer:
         self.producer = kafka.Producer(settings(cluster) | {"enable.idempotence": True})
         self.chance, self.small_topics = chance, small_topics
         self.acknowledged = collections.defaultdict(list)
-        # Acknowledged after more than producer.id.expiration.ms, when a broker need not recognize a retry.
-        self.late = set()
-        self.errors, self.count = [], 0
+        self.errors, self.count, self.max_latency = [], 0, 0
 
     def on_delivery(self, error, message):
         if error:
             self.errors.append(f"{message.topic()}: {error}")
         elif message.topic() != EXPIRING:
             self.acknowledged[message.topic(), message.partition()].append(message.value())
-            if message.latency() > EXPIRY_SECONDS:
-                self.late.add(message.value())
+            self.max_latency = max(self.max_latency, message.latency())
 
     def step(self):
         for topic in [LEDGER] * 10 + [self.chance.choice(self.small_topics)]:

@@ -15,7 +15,7 @@ import traceback
 import default_clients as clients
 import load
 from disturbances import ACTIONS, TOPIC, Disturbances
-from limited_cluster import EXPIRY_SECONDS, LimitedCluster, metric, wait_for
+from limited_cluster import PRODUCER_SECONDS, TOMBSTONE_SECONDS, LimitedCluster, metric, wait_for
 from node_watch import NodeWatch
 from replica_check import COORDINATED, check_replicas
 
@@ -90,7 +90,7 @@ class Run:
             self.cluster.away = node
         say(f"{how} node {node.number}")
         getattr(node, how)()
-        self.ends.wait(3 * EXPIRY_SECONDS)
+        self.ends.wait(PRODUCER_SECONDS + 2 * TOMBSTONE_SECONDS)
         say(f"start node {node.number}")
         node.start()
         self.cluster.wait_in_sync()
@@ -121,16 +121,16 @@ class Run:
         self.writing_ends.set()
         for loop in writing:
             loop.result()
+        say(f"the slowest acknowledgement took {writer.max_latency:.1f} s")
         ledger = {v for (topic, _), values in writer.acknowledged.items() if topic == clients.LEDGER for v in values}
         self.check_loops()
         wait_for(lambda: all(reader.seen == ledger for reader in self.readers), "the groups have read the ledger")
         self.cluster.wait_in_sync()
-        check_replicas(self.cluster, writer.acknowledged, writer.late, transactor.table)
+        check_replicas(self.cluster, writer.acknowledged, transactor.table)
         self.check_loops()
         self.check_nodes()
         assert all(metric(node, "ottla_remote_downloaded_bytes_total") for node in self.cluster.nodes)
         say(f"all replicas agree on {writer.count} records and {transactor.count} transactions")
-        say(f"{len(writer.late)} records were acknowledged after more than {EXPIRY_SECONDS} s")
 
     def finish(self):
         self.writing_ends.set()

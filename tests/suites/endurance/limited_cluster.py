@@ -16,7 +16,9 @@ from messages import APIS, Connection
 from registry_client import with_listeners
 
 MEMORY_BYTES, DESCRIPTORS, THREADS = 1 << 30, 4096, 48
-EXPIRY_SECONDS = 8
+TOMBSTONE_SECONDS = 8
+# Longer than a failover on a busy machine, because the retry of an expired producer is stored again.
+PRODUCER_SECONDS = 30
 SETTINGS = {
     "ottla.shards": 2,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -25,8 +27,8 @@ SETTINGS = {
     "ssl.keystore.type": "PEM",
     "ssl.keystore.location": "node.pem",
     "auto.create.topics.enable": "false",
-    "producer.id.expiration.ms": EXPIRY_SECONDS * 1000,
-    "log.cleaner.delete.retention.ms": EXPIRY_SECONDS * 1000,
+    "producer.id.expiration.ms": PRODUCER_SECONDS * 1000,
+    "log.cleaner.delete.retention.ms": TOMBSTONE_SECONDS * 1000,
     "transactional.id.expiration.ms": 120_000,
     "offsets.retention.minutes": 1,
     "offsets.retention.check.interval.ms": 2000,

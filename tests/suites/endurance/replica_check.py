@@ -60,27 +60,20 @@ def span(rows):
     return f"{len(rows)} records from offset {rows[0][0]} to {rows[-1][0]}" if rows else "no records"
 
 
-def check_acknowledged(name, rows, acknowledged, late):
-    """The rows are the acknowledged values in their order. Only a late value may appear again."""
-    expected, seen = iter(acknowledged), set()
-    for offset, _, value in rows:
-        if value in seen:
-            assert value in late, f"{name} has {value} again at offset {offset}"
-        else:
-            wanted = next(expected, None)
-            assert value == wanted, f"{name} has {value} at offset {offset}, and {wanted} was acknowledged"
-            seen.add(value)
-    assert len(seen) == len(acknowledged), f"{name} has {span(rows)}, and {len(acknowledged)} were acknowledged"
+def check_acknowledged(name, rows, acknowledged):
+    for (offset, _, value), wanted in zip(rows, acknowledged, strict=False):
+        assert value == wanted, f"{name} has {value} at offset {offset}, and {wanted} was acknowledged"
+    assert len(rows) == len(acknowledged), f"{name} has {span(rows)}, and {len(acknowledged)} were acknowledged"
 
 
-def check_replicas(cluster, acknowledged, late, table):
+def check_replicas(cluster, acknowledged, table):
     topics = sorted({COMPACTED, EXPIRING, BACKLOG, *INTERNAL, *(topic for topic, _ in acknowledged)})
     earlier = None
     for number in (1, 2, 3, 1):
         make_leader(cluster, topics, number)
         found = read_all(cluster, topics)
         for place, values in acknowledged.items():
-            check_acknowledged(f"node {number}: {place}", found[place], values, late)
+            check_acknowledged(f"node {number}: {place}", found[place], values)
         wrong = {(key, value) for key, (_, value) in table_of(found, COMPACTED).items()} ^ table.items()
         assert not wrong, f"node {number}: {len(wrong)} keys of {COMPACTED} are wrong: {sorted(wrong)[:5]}"
         if earlier:
