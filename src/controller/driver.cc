@@ -22,6 +22,7 @@
 #include "controller/trash.h"
 #include "metadata/changes.h"
 #include "metadata/features.h"
+#include "metadata/image_records.h"
 #include "ottla/check.h"
 #include "ottla/workers.h"
 #include "raft/description.h"
@@ -52,10 +53,11 @@ private:
 Buffer encode_image(const raft::SnapshotHead& head, const metadata::MetadataImage& image) {
     raft::SnapshotEncoder encoder(head);
     std::vector<raft::VersionedRecord> some;
-    for (const protocol::MetadataRecord& record : metadata::records_of(image)) {
-        some.push_back({record, metadata::record_version(record, image.metadata_version())});
+    metadata::for_each_record(image, [&](protocol::MetadataRecord record) {
+        const int16_t version = metadata::record_version(record, image.metadata_version());
+        some.push_back({std::move(record), version});
         if (some.size() == kRecordsPerSnapshotBatch) encoder.add(std::exchange(some, {}));
-    }
+    });
     encoder.add(some);
     return encoder.finish();
 }

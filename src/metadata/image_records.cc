@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The way back: an image as the records that make it.
+#include "metadata/image_records.h"
+
 #include "metadata/delta.h"
 
 namespace ottla::metadata {
@@ -82,33 +84,33 @@ MetadataRecord feature_record(const std::string& name, int16_t level) {
     return record;
 }
 
-void add_features(const MetadataImage& image, std::vector<MetadataRecord>& records) {
+void add_features(const MetadataImage& image, const RecordVisitor& visit) {
     // metadata.version first: readers choose how to read the rest by it.
     if (image.metadata_version() != 0) {
-        records.push_back(feature_record("metadata.version", image.metadata_version()));
+        visit(feature_record("metadata.version", image.metadata_version()));
     }
     if (image.zk_migration_state) {
-        records.push_back(protocol::ZkMigrationStateRecord{*image.zk_migration_state});
+        visit(protocol::ZkMigrationStateRecord{*image.zk_migration_state});
     }
     for (const auto& [name, level] : image.features) {
-        if (name != "metadata.version") records.push_back(feature_record(name, level));
+        if (name != "metadata.version") visit(feature_record(name, level));
     }
 }
 
-void add_topics(const MetadataImage& image, std::vector<MetadataRecord>& records) {
+void add_topics(const MetadataImage& image, const RecordVisitor& visit) {
     for (const auto& [id, topic] : image.topics_by_id) {
-        records.push_back(protocol::TopicRecord{topic->name, topic->id});
+        visit(protocol::TopicRecord{topic->name, topic->id});
         for (const auto& [index, partition] : topic->partitions) {
-            records.push_back(record_of(*topic, index, *partition));
+            visit(record_of(*topic, index, *partition));
         }
     }
 }
 
-void add_settings(const MetadataImage& image, std::vector<MetadataRecord>& records) {
+void add_settings(const MetadataImage& image, const RecordVisitor& visit) {
     for (const auto& [resource, values] : image.configs) {
         for (const auto& [name, value] : *values) {
-            records.push_back(protocol::ConfigRecord{static_cast<int8_t>(resource.type),
-                                                     resource.name, name, value});
+            visit(protocol::ConfigRecord{static_cast<int8_t>(resource.type),
+                                         resource.name, name, value});
         }
     }
     for (const auto& [entity, quotas] : image.client_quotas) {
@@ -117,29 +119,33 @@ void add_settings(const MetadataImage& image, std::vector<MetadataRecord>& recor
         for (const auto& [key, value] : *quotas) {
             record.key = key;
             record.value = value;
-            records.push_back(record);
+            visit(record);
         }
     }
 }
 
 }  // namespace
 
-std::vector<MetadataRecord> records_of(const MetadataImage& image) {
-    std::vector<MetadataRecord> records;
-    add_features(image, records);
-    for (const auto& [id, broker] : image.brokers) records.push_back(record_of(*broker));
-    for (const auto& [id, node] : image.controllers) records.push_back(record_of(*node));
-    add_topics(image, records);
-    add_settings(image, records);
+void for_each_record(const MetadataImage& image, const RecordVisitor& visit) {
+    add_features(image, visit);
+    for (const auto& [id, broker] : image.brokers) visit(record_of(*broker));
+    for (const auto& [id, node] : image.controllers) visit(record_of(*node));
+    add_topics(image, visit);
+    add_settings(image, visit);
     if (image.next_producer_id > 0) {
         protocol::ProducerIdsRecord ids;
         ids.broker_id = -1;
         ids.next_producer_id = image.next_producer_id;
-        records.push_back(ids);
+        visit(ids);
     }
-    for (const auto& [id, rule] : image.acls) records.push_back(*rule);
-    for (const auto& [user, credential] : image.scram_credentials) records.push_back(*credential);
-    for (const auto& [id, token] : image.delegation_tokens) records.push_back(*token);
+    for (const auto& [id, rule] : image.acls) visit(*rule);
+    for (const auto& [user, credential] : image.scram_credentials) visit(*credential);
+    for (const auto& [id, token] : image.delegation_tokens) visit(*token);
+}
+
+std::vector<MetadataRecord> records_of(const MetadataImage& image) {
+    std::vector<MetadataRecord> records;
+    for_each_record(image, [&](MetadataRecord record) { records.push_back(std::move(record)); });
     return records;
 }
 

@@ -6,6 +6,7 @@
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
 #include "base/settings/object_store.h"
+#include "metadata/image_records.h"
 #include "metadata/mirrors.h"
 #include "metadata/trash.h"
 #include "protocol/metadata_frame.h"
@@ -87,8 +88,8 @@ SavedMetadata save_metadata(const metadata::MetadataImage& image) {
     protocol::Writer records;
     protocol::Writer secrets;
     uint32_t secret_count = 0;
-    for (protocol::MetadataRecord& record : metadata::records_of(image)) {
-        if (!is_worth_saving(record)) continue;
+    metadata::for_each_record(image, [&](protocol::MetadataRecord record) {
+        if (!is_worth_saving(record)) return;
         if (auto* const partition = std::get_if<protocol::PartitionRecord>(&record))
             *partition = without_replica_state(*partition);
         const bool is_secret =
@@ -98,7 +99,7 @@ SavedMetadata save_metadata(const metadata::MetadataImage& image) {
         const int16_t version = metadata::record_version(record, image.metadata_version());
         (is_secret ? secrets : records)
             .bytes(protocol::encode_metadata_record(record, version), protocol::Lengths::classic);
-    }
+    });
     return {records.finish().flatten(), secrets.finish().flatten(), secret_count};
 }
 
