@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/memory_limit.h"
 
-#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -42,13 +41,5 @@ uint64_t memory_limit(const MemorySources& sources) {
     }
     return least;
 }
-
-void return_large_blocks() {
-    constexpr int kLarge = 128 * 1024;
-    // Set once, it no longer grows with what is freed.
-    ::mallopt(M_MMAP_THRESHOLD, kLarge);
-}
-
-void disable_fast_bins() { ::mallopt(M_MXFAST, 0); }
 
 }  // namespace ottla::io

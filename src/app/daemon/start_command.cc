@@ -22,6 +22,7 @@
 #include "app/daemon/object_stores.h"
 #include "app/daemon/service_manager.h"
 #include "app/daemon/shard_count.h"
+#include "base/background.h"
 #include "base/settings/admin.h"
 #include "base/settings/balancer.h"
 #include "base/settings/process.h"
@@ -31,9 +32,11 @@
 #include "config/memory_fit.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
+#include "io/heap.h"
 #include "io/memory_limit.h"
 #include "io/thread_budget.h"
 #include "ottla/broker.h"
+#include "ottla/workers.h"
 #include "security/hash_support.h"
 
 namespace ottla::app {
@@ -167,6 +170,28 @@ Task<int> run_broker(io::Backend& backend,
     co_return 0;
 }
 
+Task<> trim_heap_when_due(Runtime& runtime, Background& background, uint64_t memory_limit) {
+    io::TrimPolicy policy(memory_limit);
+    auto trim = [] {
+        io::trim_heap();
+        return io::anonymous_memory();
+    };
+    while (!background.is_stopped()) {
+        const uint64_t resident = io::anonymous_memory();
+        if (policy.is_due(resident)) policy.on_trimmed(co_await run_on_worker(runtime, trim));
+        const bool is_far_from_limit = resident < memory_limit / 8;
+        (void)co_await background.sleep_for(std::chrono::seconds(is_far_from_limit ? 10 : 1));
+    }
+}
+
+Task<int> with_heap_trimming(Runtime& runtime, uint64_t memory_limit, Task<int> node) {
+    Background background(runtime);
+    background.spawn(trim_heap_when_due(runtime, background, memory_limit));
+    const int code = co_await std::move(node);
+    co_await background.close();
+    co_return code;
+}
+
 int run_node(const Configured& configured,
              ServerLog& log,
              bool as_image,
@@ -175,8 +200,7 @@ int run_node(const Configured& configured,
     io::BackendOptions options{.shards = shards, .is_broker = true};
     const uint64_t allowed = io::memory_limit();
     const broker::MemoryPlan plan = broker::fit_memory(configured.settings, allowed, shards);
-    if (plan.returns_large_blocks) io::return_large_blocks();
-    io::disable_fast_bins();
+    io::configure_heap(allowed, plan.returns_large_blocks);
     configure_backend(options, configured.settings, plan);
     options.warn = [&log](const std::string& line) { log.write(LogLevel::warning, line); };
     options.web = java_web_options();
@@ -199,7 +223,9 @@ int run_node(const Configured& configured,
     if (!broker) return fail_start(broker.error(), configured.settings, log);
     warn_of_settings_without_effect(configured, log);
     if (as_image && !when_ready) when_ready = container::ready_line((*broker)->id().value());
-    return backend.run(run_broker(backend, **broker, log, configured.settings, when_ready));
+    auto node = run_broker(backend, **broker, log, configured.settings, when_ready);
+    Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
+    return backend.run(with_heap_trimming(runtime, allowed, std::move(node)));
 }
 
 }  // namespace
