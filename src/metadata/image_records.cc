@@ -126,7 +126,7 @@ void add_settings(const MetadataImage& image, const RecordVisitor& visit) {
 
 }  // namespace
 
-void for_each_record(const MetadataImage& image, const RecordVisitor& visit) {
+void visit_records(const MetadataImage& image, const RecordVisitor& visit) {
     add_features(image, visit);
     for (const auto& [id, broker] : image.brokers) visit(record_of(*broker));
     for (const auto& [id, node] : image.controllers) visit(record_of(*node));

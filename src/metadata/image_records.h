@@ -4,16 +4,35 @@
 // pure
 #pragma once
 
-#include <functional>
+#include <utility>
 
 #include "metadata/image.h"
 #include "protocol/metadata_records.h"
 
 namespace ottla::metadata {
 
-using RecordVisitor = std::function<void(protocol::MetadataRecord)>;
+class RecordVisitor {
+public:
+    virtual ~RecordVisitor() = default;
+    virtual void operator()(protocol::MetadataRecord record) const = 0;
+};
 
 /// In the order of Kafka's snapshots.
-void for_each_record(const MetadataImage& image, const RecordVisitor& visit);
+void visit_records(const MetadataImage& image, const RecordVisitor& visit);
+
+template <class Function>
+void for_each_record(const MetadataImage& image, const Function& function) {
+    class Visitor final : public RecordVisitor {
+    public:
+        explicit Visitor(const Function& target) : target_(target) {}
+        void operator()(protocol::MetadataRecord record) const override {
+            target_(std::move(record));
+        }
+
+    private:
+        const Function& target_;
+    };
+    visit_records(image, Visitor(function));
+}
 
 }  // namespace ottla::metadata

@@ -179,8 +179,8 @@ Task<> trim_heap_when_due(Runtime& runtime, Background& background, uint64_t mem
     while (!background.is_stopped()) {
         const uint64_t resident = io::anonymous_memory();
         if (policy.is_due(resident)) policy.on_trimmed(co_await run_on_worker(runtime, trim));
-        const bool is_far_from_limit = resident < memory_limit / 8;
-        (void)co_await background.sleep_for(std::chrono::seconds(is_far_from_limit ? 10 : 1));
+        const std::chrono::seconds interval(resident < memory_limit / 8 ? 10 : 1);
+        (void)co_await background.sleep_for(interval);
     }
 }
 
