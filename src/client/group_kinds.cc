@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "client/moving_leaders.h"
 #include "protocol/alter_share_group_offsets.h"
 #include "protocol/delete_share_group_offsets.h"
 #include "protocol/describe_share_group_offsets.h"
@@ -84,7 +85,7 @@ void add_details(const StreamsGroupDescribeResponse::DescribedGroup& from, Descr
 }
 
 template <class Request>
-Task<Result<DescribedGroup>> describe_with(Client& client, std::string id, Instant deadline) {
+Task<Result<DescribedGroup>> describe_group_once(Client& client, std::string id, Instant deadline) {
     CO_TRY(const Coordinator coordinator,
            co_await client.coordinator(Coordinated::group, id, deadline));
     if (!coordinator.connection->version_of(Request::kApiKey)) {
@@ -114,6 +115,12 @@ Task<Result<DescribedGroup>> describe_with(Client& client, std::string id, Insta
     add_details(from, group);
     for (auto& member : group.members) std::ranges::sort(member.assigned);
     co_return group;
+}
+
+template <class Request>
+Task<Result<DescribedGroup>> describe_with(Client& client, std::string id, Instant deadline) {
+    auto attempt = [&] { return describe_group_once<Request>(client, id, deadline); };
+    co_return co_await retry_while_moving(client.runtime(), deadline, attempt);
 }
 
 Task<Result<DescribedGroup>> describe_kind(
@@ -151,6 +158,14 @@ Task<Result<ShareOffsets>> read_share_offsets(Connection& connection,
     co_return offsets;
 }
 
+Task<Result<ShareOffsets>> stored_share_offsets(Client& client,
+                                                std::string group,
+                                                Instant deadline) {
+    CO_TRY(const Coordinator coordinator,
+           co_await client.coordinator(Coordinated::group, group, deadline));
+    co_return co_await read_share_offsets(*coordinator.connection, group, false, deadline);
+}
+
 }  // namespace
 
 std::string_view kind_name(GroupKind kind) {
@@ -176,10 +191,8 @@ Task<Result<DescribedGroup>> describe_group(Client& client,
 }
 
 Task<Result<ShareOffsets>> share_offsets(Client& client, std::string group, Instant deadline) {
-    CO_TRY(const Coordinator coordinator,
-           co_await client.coordinator(Coordinated::group, group, deadline));
-    CO_TRY(ShareOffsets offsets,
-           co_await read_share_offsets(*coordinator.connection, group, false, deadline));
+    auto attempt = [&] { return stored_share_offsets(client, group, deadline); };
+    CO_TRY(ShareOffsets offsets, co_await retry_while_moving(client.runtime(), deadline, attempt));
     CO_TRY(const auto brokers, co_await client.brokers(deadline));
     for (const BrokerId broker : brokers) {
         const Instant soon = std::min(deadline, client.runtime().now() + kDeliveryTimeout);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "client/classic_protocol.h"
+#include "client/moving_leaders.h"
 #include "protocol/consumer_group_describe.h"
 #include "protocol/delete_groups.h"
 #include "protocol/describe_groups.h"
@@ -55,18 +56,11 @@ std::map<std::string, std::vector<int32_t>> by_topic(
     return topics;
 }
 
-}  // namespace
-
-bool ListedGroup::is_of_consumers() const {
-    const bool reads = protocol_type.empty() || protocol_type == kConsumerProtocol;
-    return reads && type != "share" && type != "streams";
-}
-
-Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
-    CO_TRY(const auto brokers, co_await client_.brokers(deadline));
+Task<Result<std::vector<ListedGroup>>> list_groups_once(Client& client, Instant deadline) {
+    CO_TRY(const auto brokers, co_await client.brokers(deadline));
     std::vector<ListedGroup> groups;
     for (const BrokerId broker : brokers) {
-        CO_TRY(Connection * connection, co_await client_.broker(broker, deadline));
+        CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
         CO_TRY(const auto answer,
                co_await connection->call(protocol::ListGroupsRequest{}, deadline));
         const auto code = static_cast<ErrorCode>(answer.error_code);
@@ -86,10 +80,60 @@ Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
     co_return groups;
 }
 
+Task<Result<GroupOffsets>> committed_once(Client& client,
+                                          std::string group,
+                                          Instant deadline,
+                                          std::map<TopicPartition, int32_t>* epochs) {
+    CO_TRY(const Coordinator coordinator,
+           co_await client.coordinator(Coordinated::group, group, deadline));
+    protocol::OffsetFetchRequest request;
+    request.group_id = group;
+    request.topics = std::nullopt;
+    request.groups.emplace_back().group_id = group;
+    request.groups.front().topics = std::nullopt;
+    CO_TRY(const auto answer,
+           co_await coordinator.connection->call(std::move(request), deadline, kLastWithNames));
+    GroupOffsets offsets;
+    const auto take = [&](const auto& topics) -> Status {
+        for (const auto& topic : topics) {
+            for (const auto& partition : topic.partitions) {
+                TRY_STATUS(check_group(group, partition.error_code));
+                if (partition.committed_offset < 0) continue;
+                const TopicPartition where{topic.name, PartitionIndex{partition.partition_index}};
+                offsets[where] = Offset{partition.committed_offset};
+                if (epochs == nullptr || partition.committed_leader_epoch < 0) continue;
+                (*epochs)[where] = partition.committed_leader_epoch;
+            }
+        }
+        return {};
+    };
+    CO_TRY_STATUS(check_group(group, answer.error_code));
+    CO_TRY_STATUS(take(answer.topics));
+    for (const auto& one : answer.groups) {
+        CO_TRY_STATUS(check_group(group, one.error_code));
+        CO_TRY_STATUS(take(one.topics));
+    }
+    co_return offsets;
+}
+
+}  // namespace
+
+bool ListedGroup::is_of_consumers() const {
+    const bool reads = protocol_type.empty() || protocol_type == kConsumerProtocol;
+    return reads && type != "share" && type != "streams";
+}
+
+Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
+    auto attempt = [&] { return list_groups_once(client_, deadline); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+}
+
 Task<Result<DescribedGroup>> Groups::describe(std::string group, Instant deadline) {
-    CO_TRY(auto found, co_await describe_new_kind(group, deadline));
+    auto as_new_kind = [&] { return describe_new_kind(group, deadline); };
+    CO_TRY(auto found, co_await retry_while_moving(client_.runtime(), deadline, as_new_kind));
     if (found) co_return *std::move(found);
-    co_return co_await describe_classic(group, deadline);
+    auto as_classic = [&] { return describe_classic(group, deadline); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, as_classic);
 }
 
 /// Nothing when the broker does not know the new protocol, or the group is none of its.
@@ -177,36 +221,8 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
 Task<Result<GroupOffsets>> Groups::committed(std::string group,
                                              Instant deadline,
                                              std::map<TopicPartition, int32_t>* epochs) {
-    CO_TRY(const Coordinator coordinator,
-           co_await client_.coordinator(Coordinated::group, group, deadline));
-    protocol::OffsetFetchRequest request;
-    request.group_id = group;
-    request.topics = std::nullopt;
-    request.groups.emplace_back().group_id = group;
-    request.groups.front().topics = std::nullopt;
-    CO_TRY(const auto answer,
-           co_await coordinator.connection->call(std::move(request), deadline, kLastWithNames));
-    GroupOffsets offsets;
-    const auto take = [&](const auto& topics) -> Status {
-        for (const auto& topic : topics) {
-            for (const auto& partition : topic.partitions) {
-                TRY_STATUS(check_group(group, partition.error_code));
-                if (partition.committed_offset < 0) continue;
-                const TopicPartition where{topic.name, PartitionIndex{partition.partition_index}};
-                offsets[where] = Offset{partition.committed_offset};
-                if (epochs == nullptr || partition.committed_leader_epoch < 0) continue;
-                (*epochs)[where] = partition.committed_leader_epoch;
-            }
-        }
-        return {};
-    };
-    CO_TRY_STATUS(check_group(group, answer.error_code));
-    CO_TRY_STATUS(take(answer.topics));
-    for (const auto& one : answer.groups) {
-        CO_TRY_STATUS(check_group(group, one.error_code));
-        CO_TRY_STATUS(take(one.topics));
-    }
-    co_return offsets;
+    auto attempt = [&] { return committed_once(client_, group, deadline, epochs); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
 }
 
 Task<Status> Groups::commit(std::string group,

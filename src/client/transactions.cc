@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "client/moving_leaders.h"
 #include "protocol/init_producer_id.h"
 #include "protocol/list_transactions.h"
 #include "protocol/write_txn_markers.h"
@@ -77,16 +78,15 @@ std::pair<TopicPartition, int64_t> start_of(const OpenTransaction& open) {
     return {open.partition, open.producer.current_txn_start_offset};
 }
 
-}  // namespace
-
-Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int64_t> producer_ids,
-                                                                Instant deadline) {
-    CO_TRY(const auto brokers, co_await client_.brokers(deadline));
+Task<Result<std::vector<ListedTransaction>>> list_once(Client& client,
+                                                       std::vector<int64_t> producer_ids,
+                                                       Instant deadline) {
+    CO_TRY(const auto brokers, co_await client.brokers(deadline));
     protocol::ListTransactionsRequest request;
     request.producer_id_filters = std::move(producer_ids);
     std::vector<ListedTransaction> listed;
     for (const BrokerId broker : brokers) {
-        CO_TRY(Connection * connection, co_await client_.broker(broker, deadline));
+        CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
         CO_TRY(const auto answer, co_await connection->call(request, deadline));
         CO_TRY_STATUS(
             check(fmt::format("cannot list the transactions on broker {}", broker.value()),
@@ -100,9 +100,9 @@ Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int6
     co_return listed;
 }
 
-Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instant deadline) {
+Task<Result<DescribedTransaction>> describe_once(Client& client, std::string id, Instant deadline) {
     CO_TRY(const Coordinator coordinator,
-           co_await client_.coordinator(Coordinated::transaction, id, deadline));
+           co_await client.coordinator(Coordinated::transaction, id, deadline));
     protocol::DescribeTransactionsRequest request;
     request.transactional_ids = {id};
     CO_TRY(auto answer, co_await coordinator.connection->call(std::move(request), deadline));
@@ -115,18 +115,42 @@ Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instan
     co_return std::move(answer.transaction_states.front());
 }
 
-Task<Result<std::vector<OpenTransaction>>> Transactions::open_in(
-    std::vector<TopicPartition> partitions, Instant deadline) {
-    CO_TRY(auto requests, co_await by_leader(client_, std::move(partitions), deadline));
+Task<Result<std::vector<OpenTransaction>>> open_once(Client& client,
+                                                     std::vector<TopicPartition> partitions,
+                                                     Instant deadline) {
+    CO_TRY(auto requests, co_await by_leader(client, std::move(partitions), deadline));
     std::vector<OpenTransaction> open;
     for (auto& [leader, request] : requests) {
-        CO_TRY(Connection * connection, co_await client_.broker(leader, deadline));
+        CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
         CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
+        for (const auto& topic : answer.topics) {
+            const auto has_failed = [](const auto& one) { return one.error_code != 0; };
+            if (std::ranges::any_of(topic.partitions, has_failed)) client.forget(topic.name);
+        }
         CO_TRY_STATUS(check_partitions(answer.topics));
         add_open(answer, open);
     }
     std::ranges::sort(open, {}, start_of);
     co_return open;
+}
+
+}  // namespace
+
+Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int64_t> producer_ids,
+                                                                Instant deadline) {
+    auto attempt = [&] { return list_once(client_, producer_ids, deadline); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+}
+
+Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instant deadline) {
+    auto attempt = [&] { return describe_once(client_, id, deadline); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+}
+
+Task<Result<std::vector<OpenTransaction>>> Transactions::open_in(
+    std::vector<TopicPartition> partitions, Instant deadline) {
+    auto attempt = [&] { return open_once(client_, partitions, deadline); };
+    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
 }
 
 Task<Result<std::optional<std::string>>> Transactions::owner_of(OpenTransaction open,

@@ -9,6 +9,7 @@
 #include "base/java_text.h"
 #include "base/printable.h"
 #include "client/groups.h"
+#include "client/moving_leaders.h"
 #include "client/transactions.h"
 #include "protocol/list_transactions.h"
 
@@ -130,6 +131,14 @@ public:
     std::optional<int64_t> broker;
 
     Task<Status> run(Session session) override {
+        if (broker) co_return co_await describe(session);
+        auto attempt = [&] { return describe(session); };
+        co_return co_await client::retry_while_moving(session.client.runtime(), session.deadline(),
+                                                      attempt);
+    }
+
+private:
+    Task<Status> describe(Session session) {
         CO_TRY(client::Topic topic, co_await find_topic(session, partition.topic, false));
         CO_TRY_STATUS(check_partition(topic, partition.partition.value()));
         protocol::DescribeProducersRequest request;
@@ -142,6 +151,7 @@ public:
                            "the DescribeProducers response does not match the request");
         }
         const auto& result = response.topics[0].partitions[0];
+        if (result.error_code != 0) session.client.forget(partition.topic);
         CO_TRY_STATUS(
             check_response(partition_name(partition), result.error_code, result.error_message));
         Table rows{{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
