@@ -109,8 +109,8 @@ void add_topics(const MetadataImage& image, const RecordVisitor& visit) {
 void add_settings(const MetadataImage& image, const RecordVisitor& visit) {
     for (const auto& [resource, values] : image.configs) {
         for (const auto& [name, value] : *values) {
-            visit(protocol::ConfigRecord{static_cast<int8_t>(resource.type),
-                                         resource.name, name, value});
+            visit(protocol::ConfigRecord{static_cast<int8_t>(resource.type), resource.name, name,
+                                         value});
         }
     }
     for (const auto& [entity, quotas] : image.client_quotas) {
