@@ -120,7 +120,7 @@ Task<Result<DescribedGroup>> describe_group_once(Client& client, std::string id,
 template <class Request>
 Task<Result<DescribedGroup>> describe_with(Client& client, std::string id, Instant deadline) {
     auto attempt = [&] { return describe_group_once<Request>(client, id, deadline); };
-    co_return co_await retry_while_moving(client.runtime(), deadline, attempt);
+    co_return co_await retry_while_moving(client, deadline, attempt);
 }
 
 Task<Result<DescribedGroup>> describe_kind(
@@ -192,7 +192,7 @@ Task<Result<DescribedGroup>> describe_group(Client& client,
 
 Task<Result<ShareOffsets>> share_offsets(Client& client, std::string group, Instant deadline) {
     auto attempt = [&] { return stored_share_offsets(client, group, deadline); };
-    CO_TRY(ShareOffsets offsets, co_await retry_while_moving(client.runtime(), deadline, attempt));
+    CO_TRY(ShareOffsets offsets, co_await retry_while_moving(client, deadline, attempt));
     CO_TRY(const auto brokers, co_await client.brokers(deadline));
     for (const BrokerId broker : brokers) {
         const Instant soon = std::min(deadline, client.runtime().now() + kDeliveryTimeout);

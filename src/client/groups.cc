@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "client/classic_protocol.h"
+#include "client/coordinator_leaders.h"
 #include "client/moving_leaders.h"
 #include "protocol/consumer_group_describe.h"
 #include "protocol/delete_groups.h"
@@ -56,8 +57,9 @@ std::map<std::string, std::vector<int32_t>> by_topic(
     return topics;
 }
 
-Task<Result<std::vector<ListedGroup>>> list_groups_once(Client& client, Instant deadline) {
-    CO_TRY(const auto brokers, co_await client.brokers(deadline));
+Task<Result<std::vector<ListedGroup>>> list_groups_on(Client& client,
+                                                      std::vector<BrokerId> brokers,
+                                                      Instant deadline) {
     std::vector<ListedGroup> groups;
     for (const BrokerId broker : brokers) {
         CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
@@ -77,6 +79,7 @@ Task<Result<std::vector<ListedGroup>>> list_groups_once(Client& client, Instant 
         }
     }
     std::ranges::sort(groups);
+    groups.erase(std::ranges::unique(groups, {}, &ListedGroup::id).begin(), groups.end());
     co_return groups;
 }
 
@@ -124,16 +127,17 @@ bool ListedGroup::is_of_consumers() const {
 }
 
 Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
-    auto attempt = [&] { return list_groups_once(client_, deadline); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+    auto list_on = [&](const auto& brokers) { return list_groups_on(client_, brokers, deadline); };
+    CoordinatorLeaders leaders(client_, Coordinated::group, deadline);
+    co_return co_await leaders.list_all(list_on);
 }
 
 Task<Result<DescribedGroup>> Groups::describe(std::string group, Instant deadline) {
     auto as_new_kind = [&] { return describe_new_kind(group, deadline); };
-    CO_TRY(auto found, co_await retry_while_moving(client_.runtime(), deadline, as_new_kind));
+    CO_TRY(auto found, co_await retry_while_moving(client_, deadline, as_new_kind));
     if (found) co_return *std::move(found);
     auto as_classic = [&] { return describe_classic(group, deadline); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, as_classic);
+    co_return co_await retry_while_moving(client_, deadline, as_classic);
 }
 
 /// Nothing when the broker does not know the new protocol, or the group is none of its.
@@ -222,7 +226,7 @@ Task<Result<GroupOffsets>> Groups::committed(std::string group,
                                              Instant deadline,
                                              std::map<TopicPartition, int32_t>* epochs) {
     auto attempt = [&] { return committed_once(client_, group, deadline, epochs); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+    co_return co_await retry_while_moving(client_, deadline, attempt);
 }
 
 Task<Status> Groups::commit(std::string group,

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Retries a read while its leader or coordinator moves to another broker, which happens in a
-// healthy cluster. Other errors, such as an offline partition, are returned at once.
+// Retries a read while its leader or coordinator moves to another broker, or its broker stops.
+// Other errors, such as an offline partition or an unreachable cluster, are returned at once.
 #pragma once
 
 #include <chrono>
 #include <type_traits>
 
-#include "ottla/result.h"
-#include "ottla/runtime.h"
+#include "client/client.h"
 
 namespace ottla::client {
 
 /// `attempt` returns a Task of a Result. It must look up the broker again after a failure.
 template <class Attempt>
-std::invoke_result_t<Attempt&> retry_while_moving(Runtime& runtime,
+std::invoke_result_t<Attempt&> retry_while_moving(Client& client,
                                                   Instant deadline,
                                                   Attempt& attempt) {
     constexpr Duration kBackoff = std::chrono::milliseconds(100);
@@ -23,9 +22,17 @@ std::invoke_result_t<Attempt&> retry_while_moving(Runtime& runtime,
         const bool is_moving = code == ErrorCode::not_leader_or_follower ||
                                code == ErrorCode::not_coordinator ||
                                code == ErrorCode::coordinator_load_in_progress;
+        const bool is_disconnected = code == ErrorCode::connection_refused ||
+                                     code == ErrorCode::connection_reset ||
+                                     code == ErrorCode::end_of_stream;
+        if (!is_moving && !is_disconnected) co_return result;
         // The last attempt needs time too, or a timeout would hide the cause.
-        if (!is_moving || runtime.now() + 2 * kBackoff >= deadline) co_return result;
-        (void)co_await runtime.sleep_for(kBackoff);
+        if (client.runtime().now() + 2 * kBackoff >= deadline) co_return result;
+        (void)co_await client.runtime().sleep_for(kBackoff);
+        if (is_disconnected) {
+            const auto brokers = co_await client.brokers(deadline);
+            if (!brokers) co_return result;
+        }
     }
 }
 

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "client/coordinator_leaders.h"
 #include "client/moving_leaders.h"
 #include "protocol/init_producer_id.h"
-#include "protocol/list_transactions.h"
 #include "protocol/write_txn_markers.h"
 
 namespace ottla::client {
@@ -78,12 +78,10 @@ std::pair<TopicPartition, int64_t> start_of(const OpenTransaction& open) {
     return {open.partition, open.producer.current_txn_start_offset};
 }
 
-Task<Result<std::vector<ListedTransaction>>> list_once(Client& client,
-                                                       std::vector<int64_t> producer_ids,
-                                                       Instant deadline) {
-    CO_TRY(const auto brokers, co_await client.brokers(deadline));
-    protocol::ListTransactionsRequest request;
-    request.producer_id_filters = std::move(producer_ids);
+Task<Result<std::vector<ListedTransaction>>> list_on(Client& client,
+                                                     std::vector<BrokerId> brokers,
+                                                     protocol::ListTransactionsRequest request,
+                                                     Instant deadline) {
     std::vector<ListedTransaction> listed;
     for (const BrokerId broker : brokers) {
         CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
@@ -97,6 +95,7 @@ Task<Result<std::vector<ListedTransaction>>> list_once(Client& client,
         }
     }
     std::ranges::sort(listed, {}, &ListedTransaction::id);
+    listed.erase(std::ranges::unique(listed, {}, &ListedTransaction::id).begin(), listed.end());
     co_return listed;
 }
 
@@ -115,14 +114,23 @@ Task<Result<DescribedTransaction>> describe_once(Client& client, std::string id,
     co_return std::move(answer.transaction_states.front());
 }
 
+Task<Result<protocol::DescribeProducersResponse>> describe_producers(
+    Client& client, BrokerId leader, DescribeProducersRequest request, Instant deadline) {
+    CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
+    co_return co_await connection->call(std::move(request), deadline);
+}
+
 Task<Result<std::vector<OpenTransaction>>> open_once(Client& client,
                                                      std::vector<TopicPartition> partitions,
                                                      Instant deadline) {
     CO_TRY(auto requests, co_await by_leader(client, std::move(partitions), deadline));
     std::vector<OpenTransaction> open;
     for (auto& [leader, request] : requests) {
-        CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
-        CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
+        auto response = co_await describe_producers(client, leader, request, deadline);
+        if (!response) {
+            for (const auto& topic : request.topics) client.forget(topic.name);
+        }
+        CO_TRY(const auto answer, std::move(response));
         for (const auto& topic : answer.topics) {
             const auto has_failed = [](const auto& one) { return one.error_code != 0; };
             if (std::ranges::any_of(topic.partitions, has_failed)) client.forget(topic.name);
@@ -134,52 +142,70 @@ Task<Result<std::vector<OpenTransaction>>> open_once(Client& client,
     co_return open;
 }
 
+/// A coordinator without a leader lists nothing, and may still have a transaction.
+Task<Status> check_coordinators_online(Client& client, Instant deadline) {
+    const auto log = co_await client.topic("__transaction_state", false, deadline);
+    const auto is_offline = [](const auto& partition) { return partition.second == kNoBroker; };
+    if (!log || std::ranges::none_of(log->leaders, is_offline)) co_return Status();
+    co_return fail(ErrorCode::coordinator_not_available,
+                   "a partition of __transaction_state has no leader: restore its leader first");
+}
+
 }  // namespace
 
 Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int64_t> producer_ids,
                                                                 Instant deadline) {
-    auto attempt = [&] { return list_once(client_, producer_ids, deadline); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+    protocol::ListTransactionsRequest request;
+    request.producer_id_filters = std::move(producer_ids);
+    return list_matching(std::move(request), deadline);
+}
+
+Task<Result<std::vector<ListedTransaction>>> Transactions::list_matching(
+    protocol::ListTransactionsRequest request, Instant deadline) {
+    auto attempt = [&](const auto& ids) { return list_on(client_, ids, request, deadline); };
+    CoordinatorLeaders leaders(client_, Coordinated::transaction, deadline);
+    co_return co_await leaders.list_all(attempt);
 }
 
 Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instant deadline) {
     auto attempt = [&] { return describe_once(client_, id, deadline); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+    co_return co_await retry_while_moving(client_, deadline, attempt);
 }
 
 Task<Result<std::vector<OpenTransaction>>> Transactions::open_in(
     std::vector<TopicPartition> partitions, Instant deadline) {
     auto attempt = [&] { return open_once(client_, partitions, deadline); };
-    co_return co_await retry_while_moving(client_.runtime(), deadline, attempt);
+    co_return co_await retry_while_moving(client_, deadline, attempt);
 }
 
-Task<Result<std::optional<std::string>>> Transactions::owner_of(OpenTransaction open,
-                                                                Instant deadline) {
-    const std::vector<int64_t> producer{open.producer.producer_id};
-    CO_TRY(const auto listed, co_await list(producer, deadline));
-    for (const ListedTransaction& one : listed) {
-        CO_TRY(const auto described, co_await describe(one.id, deadline));
-        if (includes(described, open.partition)) co_return one.id;
-    }
-    if (!listed.empty()) co_return std::nullopt;
-    // A coordinator without a leader lists nothing, and may still have the transaction.
-    const auto log = co_await client_.topic("__transaction_state", false, deadline);
-    const auto is_offline = [](const auto& partition) { return partition.second == kNoBroker; };
-    if (log && std::ranges::any_of(log->leaders, is_offline)) {
-        co_return fail(ErrorCode::coordinator_not_available,
-                       "a partition of __transaction_state has no leader: restore its leader "
-                       "first");
-    }
-    co_return std::nullopt;
+Task<Result<bool>> Transactions::is_tracked(std::string id,
+                                            TopicPartition partition,
+                                            Instant deadline) {
+    CO_TRY(const auto described, co_await describe(std::move(id), deadline));
+    co_return includes(described, partition);
 }
 
 Task<Result<std::vector<OpenTransaction>>> Transactions::hanging_in(
     std::vector<TopicPartition> partitions, Instant deadline) {
     CO_TRY(auto open, co_await open_in(partitions, deadline));
+    if (open.empty()) co_return open;
+    std::set<int64_t> producers;
+    for (const OpenTransaction& one : open) producers.insert(one.producer.producer_id);
+    CO_TRY(const auto listed,
+           co_await list(std::vector(producers.begin(), producers.end()), deadline));
+    std::multimap<int64_t, std::string> ids;
+    for (const ListedTransaction& one : listed) ids.emplace(one.producer_id, one.id);
+    if (!std::ranges::all_of(producers, [&ids](int64_t one) { return ids.contains(one); })) {
+        CO_TRY_STATUS(co_await check_coordinators_online(client_, deadline));
+    }
     std::set<std::pair<TopicPartition, int64_t>> unowned;
     for (const OpenTransaction& one : open) {
-        CO_TRY(const auto owner, co_await owner_of(one, deadline));
-        if (!owner) unowned.insert(start_of(one));
+        bool is_owned = false;
+        auto [at, end] = ids.equal_range(one.producer.producer_id);
+        for (; at != end && !is_owned; ++at) {
+            CO_TRY(is_owned, co_await is_tracked(at->second, one.partition, deadline));
+        }
+        if (!is_owned) unowned.insert(start_of(one));
     }
     // A coordinator forgets a partition only after its marker is written: what is still open hangs.
     CO_TRY(open, co_await open_in(std::move(partitions), deadline));

@@ -4,13 +4,13 @@
 // will end it; read_committed consumers of that partition then stop at its first offset.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "client/client.h"
 #include "protocol/describe_producers.h"
 #include "protocol/describe_transactions.h"
+#include "protocol/list_transactions.h"
 
 namespace ottla::client {
 
@@ -36,11 +36,13 @@ public:
     /// Of all brokers, sorted by id; only those of `producer_ids` if there are any.
     Task<Result<std::vector<ListedTransaction>>> list(std::vector<int64_t> producer_ids,
                                                       Instant deadline);
+    Task<Result<std::vector<ListedTransaction>>> list_matching(
+        protocol::ListTransactionsRequest request, Instant deadline);
     Task<Result<DescribedTransaction>> describe(std::string id, Instant deadline);
     Task<Result<std::vector<OpenTransaction>>> open_in(std::vector<TopicPartition> partitions,
                                                        Instant deadline);
-    /// The transactional id whose coordinator will end it; nothing when it hangs or has ended meanwhile.
-    Task<Result<std::optional<std::string>>> owner_of(OpenTransaction open, Instant deadline);
+    /// Whether the coordinator of that transactional id will end a transaction in the partition.
+    Task<Result<bool>> is_tracked(std::string id, TopicPartition partition, Instant deadline);
     /// Those open in the partitions that no coordinator will end.
     Task<Result<std::vector<OpenTransaction>>> hanging_in(std::vector<TopicPartition> partitions,
                                                           Instant deadline);

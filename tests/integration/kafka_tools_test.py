@@ -144,6 +144,8 @@ class Effects(unittest.TestCase):
         self.assertEqual(
             self.tool("transactions find-hanging --topic hangs").splitlines()[1].split()[:3], ["hangs", "0", "77"]
         )
+        for typo in ("--topic hangs --partition 66", "--broker-id 9"):
+            self.assertIn("nothing was checked", self.tool(f"transactions find-hanging {typo}"))
         self.tool("transactions abort --topic hangs --partition 0 --start-offset 1", 1)
         self.tool("transactions abort --topic hangs --partition 0 --start-offset 0")
         self.assertEqual(self.read("hangs"), [b"behind"])

@@ -1,25 +1,39 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Commands that read groups and transactions succeed while their leaders and coordinators move."""
+"""Commands that read groups and transactions stay correct while their leaders and coordinators move."""
 
 import concurrent.futures
 import contextlib
 import threading
 import unittest
+import urllib.request
 
 from harness import cli
 from local_cluster import LocalCluster, wait_until
 from messages import Connection
+from tool_session import ottla_tool
+from wire import record, seal
 
 TOPICS = ("t", "__consumer_offsets", "__transaction_state")
 MOVES = 40
-# Each with a part of its output. A list asks one broker after another, so it can miss what is moving.
+TRANSACTIONAL = 0x10
+# Each with its exit code, and a text that its output has exactly once.
 COMMANDS = {
-    "txn find-hanging t": b"[",
-    "txn list": b"[",
-    "txn describe writer": b"Empty",
-    "group list": b"[",
-    "group describe readers": b"readers",
+    "txn find-hanging t --output json": (0, b"[]"),
+    "txn abort --topic t --partition 0 --start-offset 0": (1, b"no hanging transaction"),
+    "txn list": (0, b"writer"),
+    "txn describe writer": (0, b"Ongoing"),
+    "group list": (0, b"readers"),
+    "group describe readers --output json": (0, b'"readers"'),
+    "kafka-transactions list": (0, b"writer"),
+    "kafka-transactions describe-producers --topic t --partition 0": (0, b"ProducerId"),
 }
+
+
+def run_command(cluster, command):
+    name, *words = command.split()
+    if name.startswith("kafka-"):
+        return ottla_tool(name.removeprefix("kafka-"), "--bootstrap-server", cluster.address, *words)
+    return cli(cluster, name, *words, check=False)
 
 
 class MovingLeaders(unittest.TestCase):
@@ -33,8 +47,13 @@ class MovingLeaders(unittest.TestCase):
         wait_until(lambda: all(self.leaders(one, ["t"]) for one in self.connections))
         offsets = [{"name": "t", "partitions": [{}]}]
         self.coordinator("readers", 0).succeed("OffsetCommit", 8, {"group_id": "readers", "topics": offsets})
-        producer = {"transactional_id": "writer", "transaction_timeout_ms": 60_000}
-        self.coordinator("writer", 1).succeed("InitProducerId", 4, producer)
+        producer = {"transactional_id": "writer", "transaction_timeout_ms": 900_000}
+        producer_id = self.coordinator("writer", 1).succeed("InitProducerId", 4, producer)["producer_id"]
+        records = seal(1, record(0, b"value"), 0, (producer_id, 0, 0), TRANSACTIONAL)
+        data = [{"name": "t", "partition_data": [{"index": 0, "records": records}]}]
+        (leader,) = self.leaders(self.connections[0], ["t"])
+        request = {"transactional_id": "writer", "acks": -1, "timeout_ms": 30_000, "topic_data": data}
+        self.connections[leader - 1].succeed("Produce", 12, request)
 
     def coordinator(self, key, kind):
         found = self.connections[0].succeed("FindCoordinator", 1, {"key": key, "key_type": kind})
@@ -56,25 +75,67 @@ class MovingLeaders(unittest.TestCase):
 
         wait_until(is_elected)
 
-    def test_reading_commands_follow_the_moves(self):
-        moved = threading.Event()
+    @contextlib.contextmanager
+    def repeating_commands(self):
+        ended = threading.Event()
 
-        def repeat(command, word):
+        def repeat(command, code, text):
             while True:
-                self.assertIn(word, cli(self.cluster, *command.split(), "--output", "json").stdout)
-                if moved.is_set():
+                done = run_command(self.cluster, command)
+                output = done.stdout + done.stderr
+                self.assertEqual((done.returncode, output.count(text)), (code, 1), output)
+                if ended.is_set():
                     return
 
         with concurrent.futures.ThreadPoolExecutor(len(COMMANDS)) as pool:
-            readers = {command: pool.submit(repeat, command, word) for command, word in COMMANDS.items()}
+            readers = {command: pool.submit(repeat, command, *expected) for command, expected in COMMANDS.items()}
             try:
-                for move in range(MOVES):
-                    self.move_to(move % 3 + 1)
+                yield
             finally:
-                moved.set()
+                ended.set()
         for command, reader in readers.items():
             with self.subTest(command):
                 reader.result()
+
+    def test_commands_follow_the_moves(self):
+        with self.repeating_commands():
+            for move in range(MOVES):
+                self.move_to(move % 3 + 1)
+
+    def test_commands_outlast_the_stop_of_a_leader(self):
+        node = self.cluster.nodes[1]
+        with self.repeating_commands():
+            for stop in (node.kill, node.stop):
+                self.move_to(node.number)
+                stop()
+                wait_until(lambda: node.number not in self.leaders(self.connections[0], TOPICS))
+                node.start()
+
+
+class HiddenCoordinators(unittest.TestCase):
+    def test_kafka_consumer_groups_lists_without_a_denial_of_the_internal_topic(self):
+        cluster = LocalCluster(1)
+        cluster.nodes[0].overrides += [
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found=true",
+            "default.replication.factor=1",
+            "offsets.topic.replication.factor=1",
+            "min.insync.replicas=1",
+        ]
+        self.enterContext(cluster)
+
+        def denials():
+            with urllib.request.urlopen(f"http://127.0.0.1:{cluster.nodes[0].admin}/metrics") as page:
+                return sum(int(line.split()[-1]) for line in page if line.startswith(b"ottla_authorization_denials"))
+
+        cli(cluster, "topic", "create", "t")
+        cli(cluster, "group", "reset-offsets", "readers", "--topic", "t", "--to-earliest", "--execute")
+        run_command(cluster, "kafka-acls --add --allow-principal User:a --topic __consumer_offsets").check_returncode()
+        wait_until(lambda: cli(cluster, "topic", "describe", "__consumer_offsets", check=False).returncode == 1)
+        before = denials()
+        self.assertGreater(before, 0)
+        self.assertIn(b"readers", run_command(cluster, "kafka-consumer-groups --list").stdout)
+        self.assertEqual(denials(), before)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "base/json_writer.h"
+#include "client/moving_leaders.h"
 #include "client/transactions.h"
 
 namespace ottla::app {
@@ -91,7 +92,9 @@ public:
     explicit FindHanging(std::vector<std::string> topics) : topics_(std::move(topics)) {}
 
     Task<Status> run(Session session) override {
-        CO_TRY(const auto metadata, co_await ask_metadata(session, topics_));
+        auto read = [&] { return ask_metadata(session, topics_); };
+        CO_TRY(const auto metadata,
+               co_await client::retry_while_moving(session.client, session.deadline(), read));
         std::vector<TopicPartition> partitions;
         for (const auto& topic : metadata.topics) {
             for (const auto& one : topic.partitions) {
@@ -146,16 +149,15 @@ public:
             return one.producer.current_txn_start_offset != start_;
         };
         std::erase_if(open, is_other);
-        if (open.empty()) {
-            // A marker in one partition of a live transaction would let the rest of it commit.
-            co_return fail(ErrorCode::invalid_txn_state,
-                           fmt::format("no hanging transaction starts at offset {}; to abort a "
-                                       "transaction that its coordinator still tracks, use `ottla "
-                                       "txn abort ID`",
-                                       start_));
-        }
+        if (open.empty()) co_return not_hanging();
         const std::vector producers(1, open.front().producer.producer_id);
         CO_TRY(const auto known, co_await transactions.list(producers, session.deadline()));
+        // The first list can have missed it if the user may not describe __transaction_state.
+        for (const client::ListedTransaction& one : known) {
+            CO_TRY(const bool is_live, co_await transactions.is_tracked(
+                                           one.id, open.front().partition, session.deadline()));
+            if (is_live) co_return not_hanging();
+        }
         if (known.empty() && !is_forced_) {
             co_return fail(ErrorCode::invalid_txn_state,
                            "no transaction coordinator lists this producer: either its "
@@ -169,6 +171,14 @@ public:
     }
 
 private:
+    /// A marker in one partition of a live transaction would let the rest of it commit.
+    [[nodiscard]] Status not_hanging() const {
+        return fail(ErrorCode::invalid_txn_state,
+                    fmt::format("no hanging transaction starts at offset {}; to abort a transaction "
+                                "that its coordinator still tracks, use `ottla txn abort ID`",
+                                start_));
+    }
+
     std::vector<TopicPartition> partitions_;
     int64_t start_;
     bool is_forced_;

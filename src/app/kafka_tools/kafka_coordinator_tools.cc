@@ -75,17 +75,14 @@ public:
     protocol::ListTransactionsRequest request;
 
     Task<Status> run(Session session) override {
-        CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
+        client::Transactions transactions(session.client);
+        CO_TRY(auto listed, co_await transactions.list_matching(request, session.deadline()));
+        std::ranges::sort(listed, {},
+                          [](const auto& one) { return std::tie(one.coordinator, one.id); });
         Table rows{{"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}};
-        for (const BrokerId broker : brokers) {
-            CO_TRY(const auto response, co_await call_broker(session, broker.value(), request));
-            CO_TRY_STATUS(check_response(
-                fmt::format("cannot list the transactions on broker {}", broker.value()),
-                response.error_code));
-            for (const auto& one : response.transaction_states) {
-                rows.push_back({one.transactional_id, to_string(broker.value()),
-                                to_string(one.producer_id), one.transaction_state});
-            }
+        for (const client::ListedTransaction& one : listed) {
+            rows.push_back({one.id, to_string(one.coordinator.value()), to_string(one.producer_id),
+                            one.state});
         }
         print(tabbed_table(rows));
         co_return Status();
@@ -101,9 +98,12 @@ public:
         client::Transactions transactions(session.client);
         CO_TRY(const auto one, co_await transactions.describe(id, session.deadline()));
         if (terminates) co_return co_await transactions.fence(one, session.deadline());
+        auto find = [&] {
+            return session.client.coordinator(client::Coordinated::transaction, id,
+                                              session.deadline());
+        };
         CO_TRY(const auto coordinator,
-               co_await session.client.coordinator(client::Coordinated::transaction, id,
-                                                   session.deadline()));
+               co_await client::retry_while_moving(session.client, session.deadline(), find));
         std::vector<std::string> partitions;
         for (const auto& topic : one.topics) {
             for (const int32_t index : topic.partitions)
@@ -133,13 +133,13 @@ public:
     Task<Status> run(Session session) override {
         if (broker) co_return co_await describe(session);
         auto attempt = [&] { return describe(session); };
-        co_return co_await client::retry_while_moving(session.client.runtime(), session.deadline(),
-                                                      attempt);
+        co_return co_await client::retry_while_moving(session.client, session.deadline(), attempt);
     }
 
 private:
     Task<Status> describe(Session session) {
         CO_TRY(client::Topic topic, co_await find_topic(session, partition.topic, false));
+        session.client.forget(partition.topic);  // A retry needs the new leader.
         CO_TRY_STATUS(check_partition(topic, partition.partition.value()));
         protocol::DescribeProducersRequest request;
         request.topics.push_back({partition.topic, {partition.partition.value()}});
@@ -151,7 +151,6 @@ private:
                            "the DescribeProducers response does not match the request");
         }
         const auto& result = response.topics[0].partitions[0];
-        if (result.error_code != 0) session.client.forget(partition.topic);
         CO_TRY_STATUS(
             check_response(partition_name(partition), result.error_code, result.error_message));
         Table rows{{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
@@ -177,7 +176,9 @@ public:
     int64_t min_age_minutes = 15;
 
     Task<Status> run(Session session) override {
-        CO_TRY(const auto metadata, co_await ask_metadata(session, topics));
+        auto read = [&] { return ask_metadata(session, topics); };
+        CO_TRY(const auto metadata,
+               co_await client::retry_while_moving(session.client, session.deadline(), read));
         std::vector<TopicPartition> partitions;
         for (const auto& topic : metadata.topics) {
             for (const auto& one : topic.partitions) {
@@ -188,6 +189,7 @@ public:
                         {topic.name.value_or(""), PartitionIndex{one.partition_index}});
             }
         }
+        if (partitions.empty()) notice("warning: no partition matches, so nothing was checked");
         client::Transactions transactions(session.client);
         CO_TRY(const auto hanging,
                co_await transactions.hanging_in(std::move(partitions), session.deadline()));
