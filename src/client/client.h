@@ -58,6 +58,10 @@ public:
     /// Whoever coordinates this group or transactional id; waits while its topic is created or read.
     Task<Result<Coordinator>> coordinator(Coordinated what, std::string key, Instant deadline);
 
+    /// False once the client has waited too long in total for unreachable brokers, so that a command
+    /// for many groups does not wait again for each.
+    bool take_reconnect_time(Duration wait) { return (reconnect_time_ -= wait) >= Duration(0); }
+
     [[nodiscard]] Runtime& runtime() { return ports_.runtime; }
     Task<> close() { return connections_.close(); }
 
@@ -76,6 +80,8 @@ private:
     Connections connections_;
     std::map<std::string, Known> topics_;
     size_t turn_ = 0;  ///< which of the addresses is asked
+    /// Longer than Kafka takes by default to fence a broker.
+    Duration reconnect_time_ = std::chrono::seconds(15);
 };
 
 /// "host:port,host:port"; a missing port is 9092, IPv6 literals in brackets. invalid_argument

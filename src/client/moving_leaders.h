@@ -26,6 +26,7 @@ std::invoke_result_t<Attempt&> retry_while_moving(Client& client,
                                      code == ErrorCode::connection_reset ||
                                      code == ErrorCode::end_of_stream;
         if (!is_moving && !is_disconnected) co_return result;
+        if (is_disconnected && !client.take_reconnect_time(kBackoff)) co_return result;
         // The last attempt needs time too, or a timeout would hide the cause.
         if (client.runtime().now() + 2 * kBackoff >= deadline) co_return result;
         (void)co_await client.runtime().sleep_for(kBackoff);

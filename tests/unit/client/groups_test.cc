@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "client/group_member.h"
+#include "client/moving_leaders.h"
 #include "client/offsets.h"
 #include "tests/unit/broker/broker_world.h"
 
@@ -59,6 +60,18 @@ protected:
     std::unique_ptr<Client> client_;
     std::unique_ptr<Groups> groups_;
 };
+
+Task<Status> refused_connection() { co_return fail(ErrorCode::connection_refused, "broker 2"); }
+
+TEST_F(GroupsTest, ManyReadsShareOneWaitForAnUnreachableCoordinator) {
+    const Instant start = laptop_.runtime(0).now();
+    for (int group = 0; group < 100; ++group) {
+        EXPECT_EQ(run(retry_while_moving(*client_, soon(), refused_connection)).error().detail,
+                  "broker 2");
+    }
+    EXPECT_GE(laptop_.runtime(0).now() - start, 15s);
+    EXPECT_LT(laptop_.runtime(0).now() - start, 20s);
+}
 
 TEST_F(GroupsTest, AMemberReadsCommitsAndLeavesAndAdministratorsSeeIt) {
     GroupMember member(*client_, "g", {"t"});
