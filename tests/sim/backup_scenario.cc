@@ -13,6 +13,7 @@
 #include <deque>
 #include <utility>
 
+#include "base/iso_time.h"
 #include "client/consumer.h"
 #include "client/offsets.h"
 #include "client/producer.h"
@@ -34,6 +35,15 @@ constexpr std::array<const char*, 4> kBackupTopics = {"archive", "table", "purge
 
 /// By topic and offset.
 using Contents = std::map<std::string, std::map<Offset, std::string>>;
+
+/// The held point that a refusal names. It can be from just after the start from old disks.
+Result<WallTime> advised_time(const Error& refusal) {
+    constexpr std::string_view kOption = "`--at ";
+    const size_t at = refusal.detail.find(kOption);
+    if (at == std::string::npos) return std::unexpected(refusal);
+    const auto rest = std::string_view(refusal.detail).substr(at + kOption.size());
+    return parse_date_time(rest.substr(0, rest.find(' ')));
+}
 
 class BackupRun {
 public:
@@ -283,7 +293,8 @@ private:
         store_.faults = {};
         wait(2 * kBackupRetention);
         copy_.objects = store_.objects;
-        if (!drill({})) expect_success(drill({.at = before}));
+        const Status newest = drill({});
+        if (!newest) expect_success(drill({.at = advised_time(newest.error()).value_or(before)}));
     }
     void shorten_retention() {
         settle();
