@@ -36,12 +36,12 @@ constexpr std::array<const char*, 4> kBackupTopics = {"archive", "table", "purge
 /// By topic and offset.
 using Contents = std::map<std::string, std::map<Offset, std::string>>;
 
-/// The held point that a refusal names. It can be from just after the start from old disks.
-Result<WallTime> advised_time(const Error& refusal) {
+/// The held point that the error of a restore names. It can be later than the loss.
+Result<WallTime> advised_time(const Error& error) {
     constexpr std::string_view kOption = "`--at ";
-    const size_t at = refusal.detail.find(kOption);
-    if (at == std::string::npos) return std::unexpected(refusal);
-    const auto rest = std::string_view(refusal.detail).substr(at + kOption.size());
+    const size_t at = error.detail.find(kOption);
+    if (at == std::string::npos) return std::unexpected(error);
+    const auto rest = std::string_view(error.detail).substr(at + kOption.size());
     return parse_date_time(rest.substr(0, rest.find(' ')));
 }
 
