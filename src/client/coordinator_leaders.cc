@@ -27,6 +27,22 @@ bool has_leader_changed(const protocol::OffsetForLeaderEpochResponse::EpochEndOf
            code == ErrorCode::unknown_leader_epoch;
 }
 
+Task<Status> check_knows_epochs(Connection& leader, Topic topic, Instant deadline) {
+    protocol::MetadataRequest request;
+    request.allow_auto_topic_creation = false;
+    request.topics.emplace().push_back({.name = topic.name});
+    CO_TRY(const auto metadata, co_await leader.call(std::move(request), deadline));
+    const auto is_behind = [&topic](const auto& partition) {
+        return partition.leader_epoch < topic.epochs[partition.partition_index];
+    };
+    for (const auto& known : metadata.topics) {
+        if (known.error_code == 0 && std::ranges::none_of(known.partitions, is_behind)) continue;
+        co_return fail(ErrorCode::coordinator_load_in_progress,
+                       "the list would be incomplete: a broker has old metadata of " + topic.name);
+    }
+    co_return Status();
+}
+
 }  // namespace
 
 CoordinatorLeaders::CoordinatorLeaders(Client& client, Coordinated what, Instant deadline)
@@ -54,7 +70,8 @@ Task<Result<std::vector<BrokerId>>> CoordinatorLeaders::find_leaders() {
     co_return brokers;
 }
 
-// Metadata would not do: a broker resigns before its metadata shows the new leader.
+// A broker changes a partition's role first, and its metadata and coordinators afterwards. So the
+// metadata shows that a coordinator has started, and the role that it has not stopped.
 Task<Status> CoordinatorLeaders::confirm_leaders() {
     using Request = protocol::OffsetForLeaderEpochRequest;
     std::map<BrokerId, Request> requests;
@@ -68,6 +85,7 @@ Task<Status> CoordinatorLeaders::confirm_leaders() {
     for (auto& [leader, request] : requests) {
         CO_TRY(Connection * connection, co_await client_.broker(leader, deadline_));
         if (!connection->version_of(Request::kApiKey)) continue;
+        CO_TRY_STATUS(co_await check_knows_epochs(*connection, topic_, deadline_));
         CO_TRY(const auto response, co_await connection->call(std::move(request), deadline_));
         for (const auto& topic : response.topics) {
             const auto moved = std::ranges::find_if(topic.partitions, has_leader_changed);
