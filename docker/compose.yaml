@@ -8,13 +8,13 @@
 #   depends_on:
 #     ottla-1: {condition: service_healthy}
 # and the same for ottla-2 and ottla-3. `down` keeps the data, `down -v` deletes it.
-version: "3.9"
+#
+# The first start builds the image, and `up --build` builds it again. To use another image, export OTTLA_IMAGE.
 
 x-node: &node
   image: ${OTTLA_IMAGE:-ottla:latest}
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
+  depends_on: [build]
   restart: unless-stopped
   # Time for a controlled shutdown: moving leaderships and closing the logs.
   stop_grace_period: 30s
@@ -75,6 +75,20 @@ services:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9094,INTERNAL://ottla-3:19092
     ports: ["127.0.0.1:9094:9092"]
     volumes: ["data-3:/var/lib/kafka/data"]
+
+  # These two services have no containers. They provide the image: the first pulls OTTLA_IMAGE, and the second builds
+  # the image if it is still missing. No registry has ottla:latest, so the first defaults to the base of the build.
+  pull:
+    image: ${OTTLA_IMAGE:-debian:bookworm-slim}
+    scale: 0
+  build:
+    image: ${OTTLA_IMAGE:-ottla:latest}
+    pull_policy: never
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
+    depends_on: [pull]
+    scale: 0
 
 volumes:
   data-1:

@@ -10,13 +10,11 @@
 #   docker compose exec west ottla mirror failover east --all-topics --execute
 #
 # Clients on this machine reach east at localhost:9092, and west at localhost:9094.
-version: "3.9"
 
 x-node: &node
   image: ${OTTLA_IMAGE:-ottla:latest}
-  build:
-    context: ../..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
+  depends_on: [build]
   healthcheck:
     test: ["CMD", "ottla-ready"]
     interval: 2s
@@ -53,6 +51,20 @@ services:
       CLUSTER_ID: 0tt1aC1usterInTheWestA
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9094,INTERNAL://west:9092
       KAFKA_LISTENERS: PLAINTEXT://:9094,INTERNAL://:9092,CONTROLLER://:9093
+
+  # These two services have no containers. They provide the image: the first pulls OTTLA_IMAGE, and the second builds
+  # the image if it is still missing. No registry has ottla:latest, so the first defaults to the base of the build.
+  pull:
+    image: ${OTTLA_IMAGE:-debian:bookworm-slim}
+    scale: 0
+  build:
+    image: ${OTTLA_IMAGE:-ottla:latest}
+    pull_policy: never
+    build:
+      context: ../..
+      dockerfile: docker/Dockerfile
+    depends_on: [pull]
+    scale: 0
 
 volumes:
   east:

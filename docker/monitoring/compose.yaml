@@ -3,7 +3,6 @@
 #   docker compose -f docker/compose.yaml -f docker/monitoring/compose.yaml up -d
 #
 # Grafana is at http://localhost:3000 and Prometheus at http://localhost:9090. Paths are relative to the first file.
-version: "3.9"
 
 services:
   prometheus:

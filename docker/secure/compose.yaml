@@ -6,14 +6,12 @@
 #
 # Clients on this machine connect to localhost:9092, and containers of the same network to ottla:19092.
 # docs/SECURITY.md describes how to add users and ACLs, and how to secure a cluster.
-version: "3.9"
 
 services:
   ottla:
     image: ${OTTLA_IMAGE:-ottla:latest}
-    build:
-      context: ../..
-      dockerfile: docker/Dockerfile
+    pull_policy: never
+    depends_on: [build]
     restart: unless-stopped
     stop_grace_period: 30s
     environment:
@@ -31,6 +29,20 @@ services:
       - data:/var/lib/kafka/data
       - ./secrets/broker.pem:/etc/kafka/secrets/broker.pem:ro
       - ./secrets/first-users:/etc/kafka/secrets/first-users:ro
+
+  # These two services have no containers. They provide the image: the first pulls OTTLA_IMAGE, and the second builds
+  # the image if it is still missing. No registry has ottla:latest, so the first defaults to the base of the build.
+  pull:
+    image: ${OTTLA_IMAGE:-debian:bookworm-slim}
+    scale: 0
+  build:
+    image: ${OTTLA_IMAGE:-ottla:latest}
+    pull_policy: never
+    build:
+      context: ../..
+      dockerfile: docker/Dockerfile
+    depends_on: [pull]
+    scale: 0
 
 volumes:
   data:

@@ -9,7 +9,6 @@
 # After the loss of all three data volumes, before the nodes start again (docs/RESTORE.md):
 #
 #   for n in 1 2 3; do docker compose run --rm ottla-$n ottla restore; done
-version: "3.9"
 
 x-tiered: &tiered
   environment:

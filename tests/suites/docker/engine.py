@@ -2,8 +2,8 @@
 """What the Docker suites share: an engine of their own (engine.sh), the image, and containers.
 
 They need root and Debian's packages. $OTTLA is put into the image as it is, so that nothing is compiled here; with
-OTTLA_FROM_SOURCE=1 the image is built from the source alone. An engine that was running before stays; so does the
-suite's own with KEEP=1.
+OTTLA_FROM_SOURCE=1 the image is built from the source alone. The engine reaches no registry but that of
+mock_registry.py. OTTLA_DOCKER=old or new runs only that generation (generations.py).
 """
 
 import contextlib
@@ -18,6 +18,10 @@ import tempfile
 import time
 import unittest
 import uuid
+from unittest import mock
+
+import generations
+from mock_registry import MockRegistry
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -25,6 +29,7 @@ os.environ["DOCKER_HOST"] = f"unix://{os.environ.setdefault('DOCKER_DIR', '/tmp/
 PREFIX = "ottla-image-test"
 IMAGE = os.environ["OTTLA_IMAGE"] = f"{PREFIX}:latest"
 PACKAGES = ["docker.io", "docker-compose", "debootstrap", "iptables", "iproute2", "kcat", "openssl"]
+REGISTRY = MockRegistry()
 
 
 def run(*words, stdin="", check=True, timeout=180, cwd=None):
@@ -40,15 +45,25 @@ def ottla(*words, **options):
     return run(os.environ["OTTLA"], *words, **options)
 
 
+def copy_checkout(folder):
+    """The files that the image and the compose files need, with $OTTLA as docker/ottla."""
+    names = ["docker", "docs/monitoring"]
+    files = ["LICENSE", ".dockerignore"]
+    if from_source := os.environ.get("OTTLA_FROM_SOURCE"):
+        names += ["cmake", "config", "include", "src"]
+        files += ["CMakeLists.txt", "CMakePresets.json", "dev"]
+    for name in names:
+        shutil.copytree(ROOT / name, f"{folder}/{name}", ignore=shutil.ignore_patterns("secrets"))
+    for name in files:
+        shutil.copy(ROOT / name, folder)
+    if not from_source:
+        run("strip", "-o", f"{folder}/docker/ottla", os.environ["OTTLA"])
+
+
 def build_image(tag=IMAGE, *options):
-    if os.environ.get("OTTLA_FROM_SOURCE"):
-        run("docker", "build", "-q", "-t", tag, *options, "-f", ROOT / "docker/Dockerfile", ROOT, timeout=3600)
-        return
     with tempfile.TemporaryDirectory() as context:
-        shutil.copytree(ROOT / "docker", f"{context}/docker")
-        shutil.copy(ROOT / "LICENSE", context)
-        run("strip", "-o", f"{context}/docker/ottla", os.environ["OTTLA"])
-        run("docker", "build", "-q", "-t", tag, *options, "-f", f"{context}/docker/Dockerfile", context, timeout=900)
+        copy_checkout(context)
+        run("docker", "build", "-q", "-t", tag, *options, "-f", f"{context}/docker/Dockerfile", context, timeout=3600)
 
 
 def inspect(name):
@@ -114,12 +129,12 @@ def published(name, port=9092):
 
 
 class Project:
-    """Compose files. One that works with Compose 1.29, which Debian has, works with newer versions."""
+    """Compose files under a project name of the tests."""
 
     def __init__(self, name, *files):
         self.name = f"{PREFIX}-{name}"
         self.network = f"{self.name}_default"
-        self.command = ["docker-compose", "-p", self.name, *(word for file in files for word in ("-f", file))]
+        self.command = ["docker", "compose", "-p", self.name, *(word for file in files for word in ("-f", file))]
 
     def __call__(self, *words, **options):
         return run(*self.command, *words, **options)
@@ -131,16 +146,31 @@ class Project:
         return dict(line.split() for line in rows.splitlines())
 
 
-def main(*modules):
-    """Runs the tests of these modules, or those that the command line names. Returns the exit code."""
+def passes_on(generation, names):
+    print(f"Docker of the {generation} generation", flush=True)
+    with tempfile.TemporaryDirectory() as folder:
+        settings = generations.environment(generation, pathlib.Path(folder)) | {"DOCKER_PROXY": REGISTRY.url}
+        with mock.patch.dict(os.environ, settings):
+            try:
+                if pathlib.Path(os.environ["DOCKER_DIR"], "dockerd.pid").exists():
+                    run(HERE / "engine.sh", "down")  # An interrupted run has left its engine.
+                run(HERE / "engine.sh", "up", timeout=900)
+                print(run("docker", "info", "--format", "{{.ServerVersion}} {{.Driver}}").stdout, end="", flush=True)
+                build_image()
+                result = unittest.main(module=None, argv=[sys.argv[0], *names], verbosity=2, exit=False).result
+                return result.wasSuccessful() and result.testsRun > 0
+            finally:
+                run(HERE / "engine.sh", "down")
+
+
+def main(*modules, on=("old",)):
+    """Runs the tests of these modules, or those that the command line names, on each generation of Docker in `on`.
+    Returns the exit code."""
     run(ROOT / "dev", "install", *PACKAGES, timeout=900)
-    was_running = run("docker", "info", check=False).returncode == 0
-    try:
-        run(HERE / "engine.sh", "up", timeout=900)
-        build_image()
-        arguments = [sys.argv[0], *(sys.argv[1:] or modules)]
-        result = unittest.main(module=None, argv=arguments, verbosity=2, exit=False).result
-        return 0 if result.wasSuccessful() and result.testsRun > 0 else 1
-    finally:
-        if not was_running and not os.environ.get("KEEP"):
-            run(HERE / "engine.sh", "down")
+    wanted = os.environ["OTTLA_DOCKER"].split() if "OTTLA_DOCKER" in os.environ else on
+    possible = [generation for generation in wanted if generations.install(generation)]
+    with REGISTRY:
+        passed = [passes_on(generation, sys.argv[1:] or modules) for generation in possible]
+    if not all(passed):
+        return 1
+    return 0 if len(possible) == len(wanted) else 77

@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # engine.sh up|down: a Docker engine of the tests' own, as root, on a machine that has none and whose iptables nobody
 # else uses. Everything lies under $DOCKER_DIR. No registry is needed: the base image is made of Debian's packages.
+# The engine is the dockerd in PATH. $DOCKER_DAEMON_JSON is its configuration, if that is set.
 set -euo pipefail
 
 home=${DOCKER_DIR:-/tmp/ottla-docker}
 export DOCKER_HOST=unix://$home/docker.sock
 base=debian:bookworm-slim
+base_files=${XDG_CACHE_HOME:-$HOME/.cache}/ottla/bookworm.tar
 
 answers() { docker info >/dev/null 2>&1; }
 
@@ -14,8 +16,11 @@ start_engine() {
     mkdir -p "$home"
     umount "$home/exec/netns/default" 2>/dev/null || true  # Left by an engine that was killed.
     rm -f "$home/dockerd.pid"
-    setsid dockerd --data-root "$home/data" --exec-root "$home/exec" --pidfile "$home/dockerd.pid" -H "$DOCKER_HOST" \
-        >"$home/dockerd.log" 2>&1 </dev/null &
+    echo "${DOCKER_DAEMON_JSON:-"{}"}" >"$home/daemon.json"
+    # With $DOCKER_PROXY, each request for a registry on another machine goes there instead.
+    HTTP_PROXY=${DOCKER_PROXY:-} HTTPS_PROXY=${DOCKER_PROXY:-} NO_PROXY='' no_proxy='' \
+        setsid dockerd --config-file "$home/daemon.json" --data-root "$home/data" --exec-root "$home/exec" \
+        --pidfile "$home/dockerd.pid" -H "$DOCKER_HOST" >"$home/dockerd.log" 2>&1 </dev/null &
     while kill -0 $! 2>/dev/null; do
         if answers; then return; fi
         sleep 0.1
@@ -25,15 +30,23 @@ start_engine() {
 }
 
 # From the mirror that this machine's apt uses.
-make_base() {
+make_base_files() {
     local mirror
     rm -rf "$home/rootfs"
     mirror=$(apt-get indextargets --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' |
         awk '$2 == "bookworm" { print $1; exit }')
     debootstrap --variant=minbase bookworm "$home/rootfs" "$mirror" >"$home/debootstrap.log" 2>&1
     rm -rf "$home"/rootfs/var/cache/apt/archives/*.deb "$home"/rootfs/var/lib/apt/lists/*
-    tar -C "$home/rootfs" -c . | docker import -c 'CMD ["bash"]' - "$base" >/dev/null
+    mkdir -p "$(dirname "$base_files")"
+    tar -C "$home/rootfs" -cf "$base_files.new" .
+    mv "$base_files.new" "$base_files"
     rm -rf "$home/rootfs"
+}
+
+# The files are kept for a day, because a suite may start several engines.
+make_base() {
+    [[ -n $(find "$base_files" -mtime 0 2>/dev/null) ]] || make_base_files
+    docker import -c 'CMD ["bash"]' - "$base" <"$base_files" >/dev/null
 }
 
 up() {

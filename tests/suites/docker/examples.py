@@ -88,7 +88,7 @@ class ThreeNodes(unittest.TestCase):
         shutil.copy("/usr/bin/prometheus", folder)
         (folder / "Dockerfile").write_text(f'FROM {IMAGE}\nCOPY prometheus /bin/\nENTRYPOINT ["prometheus"]\n')
         run("docker", "build", "-q", "-t", f"{PREFIX}-prometheus", folder)
-        (folder / "image.yaml").write_text(f'version: "3.9"\nservices: {{prometheus: {{image: {PREFIX}-prometheus}}}}')
+        (folder / "image.yaml").write_text(f"services: {{prometheus: {{image: {PREFIX}-prometheus}}}}")
         files = [ROOT / "docker/compose.yaml", ROOT / "docker/monitoring/compose.yaml", folder / "image.yaml"]
         monitored = Project("three", *files)
         self.addCleanup(run, "docker", "volume", "rm", f"{monitored.name}_metrics")
