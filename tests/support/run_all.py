@@ -2,23 +2,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs every check of a release, which takes many hours, and ends with a table of the results.
 
-Results and logs are kept in build/all. The next call goes on with the steps that have not passed. After a fix, name the
-steps that it can affect to repeat them: the table shows which source each result is from.
+Results and logs are kept in build/all. The next call goes on with the steps that have not passed. A result expires when
+the files of its step change, by tests/support/changed.txt.
 """
 
 import argparse
 import fcntl
-import hashlib
 import json
 import pathlib
-import shutil
+import re
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
+from change_table import all_files, digest_of, paths_of, read_table
+
+PASSED, FAILED, NOT_RUN, EXPIRED = "passed", "FAILED", "not run", "expired"
 # The exit code of a suite that lacks a program which it cannot install.
 LACKS_A_PROGRAM = 77
 SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
@@ -37,6 +38,11 @@ def suites_of(root: pathlib.Path) -> list[str]:
     return sorted(str(script.parent.relative_to(suites)) for script in [*suites.glob("*/run"), *suites.glob("*/*/run")])
 
 
+def scenarios_of(root: pathlib.Path) -> list[str]:
+    file = root / "tests/sim/scenarios.cc"
+    return re.findall(r'\.name = "(.*?)"', file.read_text()) if file.exists() else []
+
+
 def suite_commands(root: pathlib.Path, name: str, preset: str, *arguments: str) -> Commands:
     run = ["env", f"OTTLA={root}/build/{preset}/ottla", f"{root}/tests/suites/{name}/run", *arguments]
     return [["./dev", "build", preset, "ottla"], run]
@@ -51,16 +57,22 @@ def steps_of(root: pathlib.Path) -> dict[str, Commands]:
     return steps
 
 
-def source_of(root: pathlib.Path) -> str:
-    """The commit, and a hash of the uncommitted changes if there are any. Empty without git."""
-    if not shutil.which("git"):
-        return ""
+def watched_paths(root: pathlib.Path, step: str) -> tuple[str, ...]:
+    """The beginnings of the paths whose changes make a result of the step expire."""
+    if step in ("core", "lint"):
+        return ("",)
+    simulation = [f"sim/{name}" for name in scenarios_of(root)]
+    parts = {"seeds": simulation, "asan": ["asan", "assertions", *simulation]}.get(step, [step])
+    table = read_table(root)
+    paths = [path for part in parts for path in paths_of(table, part)]
+    # The table gives some suites, such as `endurance`, no part of the product. They test all of it.
+    is_general = all(path.startswith("tests/suites/") for path in paths)
+    return (*paths, *(("src/", "include/") if is_general else ()))
 
-    def git(*words: str) -> bytes:
-        return subprocess.run(["git", "-C", root, *words], capture_output=True, check=False).stdout
 
-    commit, changes = git("rev-parse", "--short=8", "HEAD").decode().strip(), git("diff", "HEAD")
-    return commit + (f"+{hashlib.sha256(changes).hexdigest()[:4]}" if commit and changes else "")
+def source_of(root: pathlib.Path, step: str, files: list[str]) -> str:
+    paths = watched_paths(root, step)
+    return digest_of(root, (name for name in files if name.startswith(paths)))
 
 
 class Results:
@@ -106,15 +118,23 @@ def run_steps(root: pathlib.Path, steps: dict[str, Commands], results: Results, 
         print("interrupted")
 
 
-def print_table(results: dict[str, Result], source: str | None = None) -> None:
+def print_table(results: dict[str, Result]) -> None:
     width = max(map(len, results))
     print(f"\n{'step':{width}}  result   minutes  source")
     for name, result in results.items():
         minutes = "" if result.outcome == NOT_RUN else f"{result.seconds / 60:.1f}"
-        remark = "" if source is None or result.source in ("", source) else " (changed since)"
-        print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}{remark}".rstrip())
+        print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}".rstrip())
     outcomes = [result.outcome for result in results.values()]
-    print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in (PASSED, FAILED, NOT_RUN)))
+    counted = [PASSED, FAILED, NOT_RUN, *([EXPIRED] if EXPIRED in outcomes else [])]
+    print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in counted))
+
+
+def current_results(root: pathlib.Path, steps: list[str], results: Results) -> dict[str, Result]:
+    files, found = all_files(root), {name: results[name] for name in steps}
+    for name, result in found.items():
+        if result.outcome != NOT_RUN and result.source != source_of(root, name, files):
+            found[name] = result._replace(outcome=EXPIRED)
+    return found
 
 
 def main(root: pathlib.Path, arguments: list[str]) -> int:
@@ -131,13 +151,16 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     if options.fresh:
         (folder / "results.json").unlink(missing_ok=True)
     results = Results(folder / "results.json")
-    wanted = options.steps or [name for name in steps if results[name].outcome != PASSED]
+    before = current_results(root, list(steps), results)
+    wanted = options.steps or [name for name in steps if before[name].outcome != PASSED]
     for name in options.steps:
         results[name] = Result()
     if not options.status:
-        run_steps(root, {name: steps[name] for name in wanted}, results, lambda _: source_of(root))
-    print_table({name: results[name] for name in steps}, source_of(root))
-    return 0 if all(results[name].outcome == PASSED for name in wanted) else 1
+        chosen = {name: steps[name] for name in wanted}
+        run_steps(root, chosen, results, lambda name: source_of(root, name, all_files(root)))
+    after = current_results(root, list(steps), results)
+    print_table(after)
+    return 0 if all(after[name].outcome == PASSED for name in options.steps or steps) else 1
 
 
 if __name__ == "__main__":

@@ -17,6 +17,9 @@ class RunAll(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.root / "tests/support").mkdir(parents=True)
         self.runner = shutil.copy(pathlib.Path(__file__).with_name("run_all.py"), self.root / "tests/support")
+        shutil.copy(pathlib.Path(__file__).with_name("change_table.py"), self.root / "tests/support")
+        (self.root / "tests/support/changed.txt").write_text("src/a/ a\nsrc/b/ b c/* sim/quorum\nsrc/ assertions\n")
+        (self.root / "build").mkdir()
         self.script("dev", "true")
         # A shell's background job inherits an ignored SIGINT, and would pass that on.
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -28,13 +31,15 @@ class RunAll(unittest.TestCase):
         path.chmod(0o755)
 
     def suite(self, name, line="true"):
-        self.script(f"tests/suites/{name}/run", f'echo {name} "$@" >>calls; {line}')
+        self.script(f"tests/suites/{name}/run", f'echo {name} "$@" >>build/calls; {line}')
 
     def run_all(self, *arguments):
         """The exit code, the suites that ran, and the last line."""
-        calls = self.root / "calls"
+        calls = self.root / "build/calls"
         calls.write_text("")
-        done = subprocess.run([sys.executable, self.runner, *arguments], capture_output=True, text=True, check=False)
+        command = [sys.executable, "-B", self.runner, *arguments]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.expired = [line.split()[0] for line in done.stdout.splitlines() if line.split()[1:2] == ["expired"]]
         return done.returncode, calls.read_text().splitlines(), (done.stdout + done.stderr).splitlines()[-1]
 
     def test_it_goes_on_after_a_failure_and_repeats_only_what_has_not_passed(self):
@@ -49,6 +54,49 @@ class RunAll(unittest.TestCase):
         self.assertEqual(self.run_all(), (0, ["a", "b/c"], "7 passed, 0 failed, 0 not run"))
         self.assertEqual(self.run_all("a")[:2], (0, ["a"]))
         self.assertEqual(len(self.run_all("--fresh")[1]), 3)
+
+    def check_expiry(self, commit):
+        for name in ("a", "b", "c/d", "general"):
+            self.suite(name)
+        self.script("tests/sim/scenarios.cc", '.name = "quorum"')
+        self.script("src/a/one.cc", "first")
+        self.assertEqual(self.run_all()[0], 0)
+        commit()
+        self.assertEqual(self.run_all()[:2], (0, []))
+
+        def expect(expired, suites):
+            commit()
+            self.assertEqual((self.run_all("--status")[0], self.expired), (1, ["core", "lint", *expired, *suites]))
+            self.assertEqual(self.run_all(), (0, suites, "8 passed, 0 failed, 0 not run"))
+
+        self.script("README.md", "text")
+        expect([], [])
+        self.script("src/a/one.cc", "second")
+        expect(["asan"], ["a", "general"])
+        self.script("src/b/new.cc", "new")
+        expect(["asan", "seeds"], ["b", "c/d", "general"])
+        (self.root / "src/a/one.cc").unlink()
+        expect(["asan"], ["a", "general"])
+        self.script("tests/suites/b/helper", "new")
+        expect([], ["b"])
+
+    def git(self, *words):
+        identity = ["-c", "user.name=t", "-c", "user.email=t@t", "-c", "commit.gpgsign=false"]
+        subprocess.run(["git", "-C", self.root, *identity, *words], capture_output=True, check=True)
+
+    def test_a_result_expires_when_its_folders_change_outside_of_a_repository(self):
+        self.check_expiry(lambda: None)
+
+    def test_a_result_expires_when_a_commit_changes_its_folders(self):
+        self.git("init")
+        (self.root / ".gitignore").write_text("build\n")
+        self.check_expiry(lambda: (self.git("add", "."), self.git("commit", "-nm", "t")))
+
+    def test_a_change_during_the_run_fails_it(self):
+        self.suite("a")
+        self.suite("b", "mkdir -p src/a; echo new >src/a/new.cc")
+        self.assertEqual(self.run_all()[:2], (1, ["a", "b"]))
+        self.assertIn("a", self.expired)
 
     def test_it_needs_no_git(self):
         with mock.patch.dict(os.environ, PATH=str(self.root)):

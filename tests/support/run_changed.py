@@ -6,32 +6,15 @@ Results and logs are kept in build/changed. A step that has passed runs again on
 """
 
 import argparse
-import fnmatch
-import hashlib
 import pathlib
-import re
 import subprocess
 import sys
 
-from run_all import PASSED, Commands, Result, Results, print_table, run_steps, suite_commands, suites_of
+from change_table import digest_of, git, paths_of, read_table
+from run_all import PASSED, Commands, Result, Results, print_table, run_steps, scenarios_of, suite_commands, suites_of
 
-TABLE = "tests/support/changed.txt"
 # These ship the program, or limit its memory.
 NEEDS_RELEASE = ("docker", "packages", "helm", "memory", "endurance")
-
-
-def read_table(root: pathlib.Path) -> dict[str, list[str]]:
-    """The patterns of steps for each beginning of a path."""
-    text = re.sub("#.*", "", (root / TABLE).read_text())
-    table: dict[str, list[str]] = {}
-    for path, *patterns in filter(None, map(str.split, re.split(r"\n(?=\S)", text))):
-        table.setdefault(path, []).extend(patterns)
-    return table
-
-
-def scenarios_of(root: pathlib.Path) -> list[str]:
-    file = root / "tests/sim/scenarios.cc"
-    return re.findall(r'\.name = "(.*?)"', file.read_text()) if file.exists() else []
 
 
 def steps_of(root: pathlib.Path) -> dict[str, Commands]:
@@ -43,10 +26,6 @@ def steps_of(root: pathlib.Path) -> dict[str, Commands]:
     for name in suites_of(root):
         steps[name] = suite_commands(root, name, "release" if name.startswith(NEEDS_RELEASE) else "dev")
     return steps | {"asan": [["./dev", "test", "asan", "-L", "^unit$"]]}
-
-
-def git(root: pathlib.Path, *words: str, check: bool = True) -> str:
-    return subprocess.run(["git", "-C", root, *words], capture_output=True, text=True, check=check).stdout.strip()
 
 
 def default_base(root: pathlib.Path) -> str:
@@ -65,17 +44,10 @@ def files_by_step(root: pathlib.Path, steps: list[str], changed: list[str]) -> d
     """The steps that the changed files need, each with those files."""
     table, found = read_table(root), {}
     for step in steps:
-        paths = [path for path, patterns in table.items() if any(fnmatch.fnmatch(step, one) for one in patterns)]
-        if files := [name for name in changed if name.startswith((*paths, f"tests/suites/{step}/"))]:
+        paths = tuple(paths_of(table, step))
+        if files := [name for name in changed if name.startswith(paths)]:
             found[step] = files
     return found
-
-
-def digest_of(root: pathlib.Path, base: str, names: list[str]) -> str:
-    digest = hashlib.sha256(base.encode())
-    for name in names:
-        digest.update(name.encode() + b"\0" + ((root / name).read_bytes() if (root / name).is_file() else b"deleted"))
-    return digest.hexdigest()[:12]
 
 
 def main(root: pathlib.Path, arguments: list[str]) -> int:
@@ -98,7 +70,7 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     results = Results(root / "build/changed/results.json")
 
     def source(step: str) -> str:
-        return digest_of(root, base, files[step])
+        return digest_of(root, files[step], base)
 
     def current() -> dict[str, Result]:
         return {step: results[step] if results[step].source == source(step) else Result() for step in files}

@@ -7,13 +7,14 @@ import pathlib
 import tempfile
 import unittest
 
+import change_table
 import run_changed
 
 
 class RunChanged(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.write(run_changed.TABLE, "# rows\nsrc/a/ a\nsrc/b/ b\n   c/*\nsrc/s/ sim/quorum\n")
+        self.write(change_table.TABLE, "# rows\nsrc/a/ a\nsrc/b/ b\n   c/*\nsrc/s/ sim/quorum\n")
         self.write("tests/sim/scenarios.cc", '.name = "quorum"')
         self.write(".gitignore", "build\ncalls\nbroken\n")
         self.write("dev", '#!/bin/sh\ntest "$1" = build || echo "$@" >>calls\n')

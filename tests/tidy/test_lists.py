@@ -9,7 +9,8 @@ import sys
 from source import rule
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from run_changed import TABLE, read_table, steps_of  # noqa: E402
+from change_table import TABLE, read_table  # noqa: E402
+from run_changed import steps_of  # noqa: E402
 
 BUGS = "tests/sim/planted_bugs.h"
 

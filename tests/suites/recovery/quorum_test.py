@@ -8,10 +8,10 @@ import re
 import shutil
 import signal
 import subprocess
-import unittest
 
 import manual
-from harness import free_port
+import old_release
+from harness import OTTLA, free_port
 from supervised import COMBINED, DEDICATED, ClusterCase, Node, voter_list
 
 LOST = "The quorum is lost"
@@ -156,12 +156,12 @@ class TwoOfThreeNodesAreLost(QuorumCase):
             node.run(*manual.commands("Controllers have started from old disks", COPY=kept)[0])
         self.expect_recovered()
 
-    @unittest.skipUnless(os.environ.get("OTTLA_OLD"), "OTTLA_OLD names no earlier release")
-    def test_an_old_broker_joins_only_if_it_loses_no_metadata(self) -> None:
+    def lose_a_topic_beside(self, program: str) -> Node:
+        """One broker runs `program`, and is returned. One recovery loses no metadata, and the next a topic."""
         self.found(DEDICATED)
         old, survivor = self.brokers[0], self.nodes[0]
         old.stop(signal.SIGTERM)
-        old.program = os.environ["OTTLA_OLD"]
+        old.program = program
         self.start_all()
         self.fill("orders")
         self.start_with_overrides(survivor)
@@ -169,9 +169,20 @@ class TwoOfThreeNodesAreLost(QuorumCase):
         survivor.stop()
         self.fill("payments")
         self.start_with_overrides(survivor)
-        self.wait(lambda: f"refusing node {old.number}" in survivor.log())
+        return old
+
+    def test_a_broker_without_recovery_joins_only_if_it_loses_no_metadata(self) -> None:
+        old = self.lose_a_topic_beside(old_release.program("0.3.0"))
+        self.wait(lambda: any(f"refusing node {old.number}" in node.log() for node in self.controllers))
         old.stop(signal.SIGTERM)
-        old.program = survivor.program
+        old.program = OTTLA
+        self.start_all()
+        self.ottla("topic", "undelete", "payments")
+        self.expect_recovered()
+
+    def test_a_broker_of_the_last_release_sets_the_lost_topic_aside(self) -> None:
+        self.lose_a_topic_beside(old_release.program(list(old_release.COMMITS)[-1]))
+        self.wait(lambda: all("restarts to join" in node.log() for node in self.brokers))
         self.start_all()
         self.ottla("topic", "undelete", "payments")
         self.expect_recovered()

@@ -3,7 +3,6 @@
 
 import concurrent.futures
 import datetime
-import os
 import pathlib
 import tempfile
 import unittest
@@ -25,7 +24,7 @@ from tiered import (
     wait_for_backup,
 )
 
-OLD = os.environ["OTTLA_OLD"]
+OLD = old_release.program()
 INHERITING = ["remote.storage.enable=true", "local.retention.ms=1"]
 
 
@@ -34,8 +33,7 @@ def use(node, program):
     return node
 
 
-@unittest.skipUnless(old_release.RELEASE == "0.3.0", "its backup has heads instead of restore points")
-class Backup(unittest.TestCase):
+class BackupCase(unittest.TestCase):
     def setUp(self):
         self.store = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.setting = f"ottla.remote.storage={self.store}"
@@ -60,6 +58,9 @@ class Backup(unittest.TestCase):
         with drill:
             self.assert_has_all(drill)
 
+
+@unittest.skipUnless(old_release.is_at_least("0.3.0"), "older releases have no backup")
+class Backup(BackupCase):
     def test_each_step_has_a_backup_and_the_old_one_expires(self):
         cluster = three_nodes(self.setting)
         for node in cluster.nodes:
@@ -90,6 +91,9 @@ class Backup(unittest.TestCase):
         after = listed()
         self.assertEqual((after[time], after[max(after)]), (offsets, offsets + 2))
 
+
+@unittest.skipUnless(old_release.RELEASE == "0.3.0", "only the backup of 0.3.0 has heads instead of restore points")
+class BackupWithHeads(BackupCase):
     def test_a_restore_warns_of_an_old_backup_that_is_later_than_the_requested_time(self):
         node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
         self.write(node, 1)

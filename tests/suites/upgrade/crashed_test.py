@@ -3,8 +3,9 @@
 
 import contextlib
 import hashlib
-import os
+import itertools
 import pathlib
+import re
 import unittest
 
 import load
@@ -12,8 +13,19 @@ import old_release
 from harness import OTTLA, Broker, run
 from wire import Wire
 
-OLD = os.environ["OTTLA_OLD"]
+OLD = old_release.program()
 MAKERS = (load.Maker(0, 64, b"x" * 1000), load.Maker(0, 1, b"small"))
+PARTITIONS = range(8)
+# The newest journal format that the old release reads and writes.
+OLD_FORMAT = {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4}[old_release.RELEASE]
+# The settings that lead to each format. Format 4 also needs a slow disk, on which shards share their commits.
+SETTINGS = {
+    1: [],
+    2: ["ottla.shards=1"],
+    3: ["ottla.shards=1", "ottla.durability=relaxed"],
+    4: ["ottla.shards=2", "ottla.io.uring.enable=false"],
+}
+SLOW_DISK = "strace -D -f --seccomp-bpf -o /dev/null -e trace=fdatasync -e inject=fdatasync:delay_exit=20ms".split()
 
 
 def setUpModule():
@@ -21,26 +33,51 @@ def setUpModule():
 
 
 class EitherVersion(Broker):
-    program = OTTLA
+    def __init__(self, program, journal_format):
+        super().__init__(*SETTINGS[journal_format])
+        self.journal_format = journal_format
+        self.program = [*(SLOW_DISK if journal_format == 4 else []), program]
 
     def command(self):
-        return [self.program if word == OTTLA else word for word in super().command()]
+        return [*self.program, *super().command()[1:]]
+
+    def start_as(self, program):
+        self.program = [program]
+        self.start()
+
+
+def newest_format(broker):
+    """Of all groups in the journals (docs/FORMATS.md)."""
+    contents = [path.read_bytes() for path in pathlib.Path(broker.data).glob(".ottla-journal*")]
+    versions = [version for one in contents for version in re.findall(rb"OTTLAJ01.{36}(..)", one, re.DOTALL)]
+    return max(1, *map(int.from_bytes, versions))
 
 
 def write_and_kill(broker):
-    """Large and small batches by turns. Returns their digests."""
-    sent = [MAKERS[number % 2].batch(str(number).encode()) for number in range(200)]
-    with contextlib.closing(Wire(broker.port)) as wire:
-        wire.create_topic("t", 1)
-        errors = {wire.produce("t", one)[0] for one in sent}
-    assert errors == {0}, errors
+    """Large and small batches by turns, until the journal has its format. Returns their digests by partition."""
+    sent = {partition: [] for partition in PARTITIONS}
+    with contextlib.ExitStack() as stack:
+        # The requests of one connection would be served one after the other.
+        wires = [stack.enter_context(contextlib.closing(Wire(broker.port))) for _ in PARTITIONS]
+        wires[0].create_topic("t", len(PARTITIONS))
+        for number in itertools.count(1):
+            for partition, wire in enumerate(wires):
+                # Large batches are written directly, and their commits are not shared.
+                batch = MAKERS[number % 2 if number <= 20 else 1].batch(f"{partition} {number}".encode())
+                wire.send_produce("t", batch, partition=partition)
+                sent[partition].append(load.digest(batch))
+            errors = {wire.receive_produce()[0] for wire in wires}
+            assert errors == {0}, errors
+            if number % 30 == 0 and (number == 300 or newest_format(broker) >= broker.journal_format):
+                break
     broker.kill()
-    return list(map(load.digest, sent))
+    assert newest_format(broker) == broker.journal_format, f"the journal has format {newest_format(broker)}"
+    return sent
 
 
 def stored(broker):
     with contextlib.closing(Wire(broker.port)) as wire:
-        return [load.digest(one) for _, _, one in load.read(wire, "t", 0)]
+        return {part: [load.digest(one) for _, _, one in load.read(wire, "t", part)] for part in PARTITIONS}
 
 
 def files(directory):
@@ -49,40 +86,32 @@ def files(directory):
 
 
 class AfterACrash(unittest.TestCase):
-    def test_this_version_replays_the_old_journal(self):
-        broker = EitherVersion()
-        broker.program = OLD
-        with broker:
-            sent = write_and_kill(broker)
-            broker.program = OTTLA
-            broker.start()
-            self.assertEqual(stored(broker), sent)
+    def test_every_journal_format_is_tried(self):
+        header = (old_release.ROOT / "src/storage/journal/journal_format.h").read_text()
+        self.assertEqual(max(map(int, re.findall(r"JournalVersion = (\d+);", header))), max(SETTINGS))
 
-    @unittest.skipIf(old_release.RELEASE == "0.1.0", "it knows only journal format 1")
-    def test_the_old_version_replays_a_journal_without_new_features(self):
-        with EitherVersion() as broker:
-            sent = write_and_kill(broker)
-            broker.program = OLD
-            broker.start()
-            self.assertEqual(stored(broker), sent)
+    def test_this_version_replays_each_format_of_the_old_one(self):
+        for journal_format in range(min(2, OLD_FORMAT), OLD_FORMAT + 1):
+            with self.subTest(format=journal_format), EitherVersion(OLD, journal_format) as broker:
+                sent = write_and_kill(broker)
+                broker.start_as(OTTLA)
+                self.assertEqual(stored(broker), sent)
 
-    @unittest.skipIf(old_release.RELEASE == "0.3.0", "it reads every journal format that this version writes")
-    def test_the_old_version_refuses_the_new_journal_and_changes_nothing(self):
-        broker = EitherVersion()
-        if old_release.RELEASE != "0.1.0":
-            broker.overrides.append("ottla.durability=relaxed")  # It takes journal format 3.
-        with broker:
-            sent = write_and_kill(broker)
-            before = files(broker.data)
-            broker.program = OLD
-            refused = run(*broker.command(), check=False)
-            self.assertNotEqual(refused.returncode, 0)
-            self.assertIn(b"journal", refused.stdout + refused.stderr)
-            self.assertEqual(files(broker.data), before)
+    def expect_refusal(self, broker):
+        before = files(broker.data)
+        broker.program = [OLD]
+        refused = run(*broker.command(), check=False)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn(b"journal", refused.stdout + refused.stderr)
+        self.assertEqual(files(broker.data), before)
 
-            broker.program = OTTLA
-            broker.start()
-            broker.stop()
-            broker.program = OLD
-            broker.start()
-            self.assertEqual(stored(broker), sent)
+    def test_the_old_version_replays_each_format_or_refuses_it_and_changes_nothing(self):
+        for journal_format in range(2, max(SETTINGS) + 1):
+            with self.subTest(format=journal_format), EitherVersion(OTTLA, journal_format) as broker:
+                sent = write_and_kill(broker)
+                if journal_format > OLD_FORMAT:
+                    self.expect_refusal(broker)
+                    broker.start_as(OTTLA)
+                    broker.stop()
+                broker.start_as(OLD)
+                self.assertEqual(stored(broker), sent)

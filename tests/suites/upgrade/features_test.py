@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A rolling upgrade from 0.3.0, and the way back, with tiering, the backup, schemas and queues in use.
+"""A rolling upgrade from 0.3.0 or later, and the way back, with tiering, the backup, schemas and queues in use.
 
 A producer and two share consumers work throughout on a tiered topic, with back-off and dead letters. After each restart
 every node registers a schema and validates a record, all records are read from the remote store, a queue still holds
@@ -50,7 +50,7 @@ class Cluster(LocalCluster):
         create(self, topic, [*TIERED, "segment.ms=2000", *map("=".join, dict(configs).items())], partitions)
 
 
-@unittest.skipUnless(old_release.RELEASE == "0.3.0", "older releases lack these features")
+@unittest.skipUnless(old_release.is_at_least("0.3.0"), "older releases lack these features")
 class FeaturesInUse(unittest.TestCase):
     def setUp(self):
         self.store = f"ottla.remote.storage={self.enterContext(tempfile.TemporaryDirectory())}"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The program of an earlier release: OTTLA_OLD, or built from the git history and kept in the user's cache."""
+"""The program of an earlier release: OTTLA_OLD if it is that release, or else built from the git history and kept in
+the user's cache. The upgrade suite starts from OTTLA_OLD_RELEASE, the release of OTTLA_OLD, or the last release."""
 
 import fcntl
 import os
@@ -10,10 +11,26 @@ import subprocess
 import sys
 import tempfile
 
-COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4"}
-RELEASE = os.environ.get("OTTLA_OLD_RELEASE", list(COMMITS)[-1])
+COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4", "0.4.0": "066fe21"}
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")
+
+
+def given_release():
+    if not (given := os.environ.get("OTTLA_OLD")):
+        return None
+    release = subprocess.check_output([os.path.abspath(given), "version"], text=True).split()[1]
+    if release not in COMMITS:
+        sys.exit(f"OTTLA_OLD is version {release}, which is none of the releases {', '.join(COMMITS)}")
+    return release
+
+
+GIVEN_RELEASE = given_release()
+RELEASE = os.environ.get("OTTLA_OLD_RELEASE") or GIVEN_RELEASE or list(COMMITS)[-1]
+
+
+def is_at_least(release):
+    return list(COMMITS).index(RELEASE) >= list(COMMITS).index(release)
 
 
 def build(program, commit):
@@ -35,8 +52,8 @@ def build(program, commit):
 
 
 def program(release=RELEASE):
-    if given := os.environ.get("OTTLA_OLD"):
-        return os.path.abspath(given)
+    if release == GIVEN_RELEASE:
+        return os.path.abspath(os.environ["OTTLA_OLD"])
     cached = CACHE / f"ottla-{COMMITS[release]}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(f"{cached}.lock", "w", encoding="utf-8") as lock:

@@ -14,11 +14,12 @@ import unittest
 import chaos
 import load
 import nodes
+import old_release
 from harness import OTTLA, run
 from history import Anomaly
 from wire import Wire
 
-OLD = os.environ["OTTLA_OLD"]
+OLD = old_release.program()
 RECORDS_PER_SECOND = 50
 RECORDS_PER_STEP = 100
 # The transactional producers recover from these, so the history has no trace of them.
