@@ -184,6 +184,47 @@ class Api(RegistryCase):
             ("DELETE /subjects/inner", [1]),
         )
 
+    def test_a_recursive_delete_removes_the_modes_of_one_context(self):
+        scopes = ["", "a", "z", ":.c:", ":.c:s", ":.c:t", ":.cc:s", ":.d:s", ":.__GLOBAL:"]
+        for scope in scopes:
+            self.expect((f"PUT /mode/{scope}", {"mode": "IMPORT"}, {"mode": "IMPORT"}))
+        self.api("PUT /config/:.c:s", {"compatibility": "NONE"})
+        for request, response, removed in (
+            ("/mode/:.c:s?recursive=true", {"mode": "IMPORT"}, [":.c:s"]),
+            ("/mode/:.c:?recursive=true", {"mode": "IMPORT"}, [":.c:", ":.c:t"]),
+            ("/mode/:.d:?recursive=false", 40401, []),
+            ("/mode/:.d:?recursive=true", {}, [":.d:s"]),
+            ("/mode?recursive=true", {"mode": "IMPORT"}, ["", "a", "z"]),
+            ("/contexts/.cc/mode?recursive=true", {}, [":.cc:s"]),
+        ):
+            self.expect((f"DELETE {request}", response))
+            scopes = [scope for scope in scopes if scope not in removed]
+            for scope in filter(None, removed):
+                self.expect((f"GET /mode/{scope}", 40409))
+            self.expect(*((f"GET /mode/{scope}", {"mode": "IMPORT"}) for scope in scopes))
+        self.expect(("GET /config/:.c:s", {"compatibilityLevel": "NONE"}))
+
+    def test_a_protobuf_file_may_extend_and_use_every_type_of_descriptor_proto(self):
+        head = 'syntax = "proto2"; package p; import "google/protobuf/descriptor.proto";'
+        options = ["File", "Message", "Field", "Oneof", "Enum", "EnumValue", "Service", "Method", "ExtensionRange"]
+        extended = ["FeatureSet", "FileDescriptorSet", "SourceCodeInfo", *(name + "Options" for name in options)]
+        used = ["Edition", "SymbolVisibility", "FeatureSet.FieldPresence", "FeatureSetDefaults",
+                "FeatureSet.VisibilityFeature.DefaultSymbolVisibility", "FieldOptions.FeatureSupport",
+                "FieldOptions.EditionDefault", "FieldOptions.OptionTargetType", "FieldOptions.OptionRetention",
+                "FieldOptions.CType", "ExtensionRangeOptions.Declaration", "GeneratedCodeInfo.Annotation.Semantic"]
+        feature = """message F { optional bool on = 1 [retention = RETENTION_RUNTIME, targets = TARGET_TYPE_FIELD,
+                     targets = TARGET_TYPE_FILE, feature_support = { edition_introduced: EDITION_2023 },
+                     edition_defaults = { edition: EDITION_LEGACY, value: "true" }]; }"""
+        files = [f"{head} {feature} extend google.protobuf.{name} {{ optional F f = 9995; }}" for name in extended]
+        files += [f"{head} message M {{ optional google.protobuf.{name} f = 1; }}" for name in used]
+        for number, file in enumerate(files):
+            for query in ("", "?normalize=true"):
+                self.assertLess(self.register(f"s{number}", file, query, schemaType="PROTOBUF"), 400, self.api.text)
+            descriptor = self.api(f"GET /subjects/s{number}/versions/1?format=serialized")["schema"]
+            self.assertLess(self.register(f"d{number}", descriptor, schemaType="PROTOBUF"), 400, self.api.text)
+        unknown = f"{head} extend google.protobuf.Features {{ optional bool f = 9995; }}"
+        self.assertEqual(self.register("unknown", unknown, schemaType="PROTOBUF"), 42201)
+
     def test_modes_and_contexts(self):
         self.assertEqual([self.register("s", '"int"'), self.register(":.c:t", '"long"')], [1, 1])
         self.expect(

@@ -38,6 +38,7 @@ constexpr auto kDeclaredFiles = std::to_array<std::pair<std::string_view, std::s
      "extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }"},
     {"confluent/type/decimal",
      "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"},
+    {"confluent/type/variant", "message Variant { bytes metadata = 1; bytes value = 2; }"},
     {"google/type/calendar_period",
      "enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3; "
      "MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7; }"},
@@ -82,6 +83,66 @@ constexpr auto kDeclaredFiles = std::to_array<std::pair<std::string_view, std::s
      "}"},
 });
 
+/// The types that descriptor.proto has gained since libprotobuf 3.21, which is what Debian 12 has.
+constexpr std::string_view kNewerDescriptorTypes = R"(syntax = "proto2";
+enum Edition { EDITION_UNKNOWN = 0; EDITION_LEGACY = 900; EDITION_PROTO2 = 998;
+  EDITION_PROTO3 = 999; EDITION_2023 = 1000; EDITION_2024 = 1001; EDITION_MAX = 2147483647; }
+enum SymbolVisibility { VISIBILITY_UNSET = 0; VISIBILITY_LOCAL = 1; VISIBILITY_EXPORT = 2; }
+message FeatureSet {
+  enum FieldPresence {
+    FIELD_PRESENCE_UNKNOWN = 0; EXPLICIT = 1; IMPLICIT = 2; LEGACY_REQUIRED = 3; }
+  enum EnumType { ENUM_TYPE_UNKNOWN = 0; OPEN = 1; CLOSED = 2; }
+  enum RepeatedFieldEncoding { REPEATED_FIELD_ENCODING_UNKNOWN = 0; PACKED = 1; EXPANDED = 2; }
+  enum Utf8Validation { UTF8_VALIDATION_UNKNOWN = 0; VERIFY = 2; NONE = 3; }
+  enum MessageEncoding { MESSAGE_ENCODING_UNKNOWN = 0; LENGTH_PREFIXED = 1; DELIMITED = 2; }
+  enum JsonFormat { JSON_FORMAT_UNKNOWN = 0; ALLOW = 1; LEGACY_BEST_EFFORT = 2; }
+  enum EnforceNamingStyle { ENFORCE_NAMING_STYLE_UNKNOWN = 0; STYLE2024 = 1; STYLE_LEGACY = 2; }
+  message VisibilityFeature {
+    enum DefaultSymbolVisibility { DEFAULT_SYMBOL_VISIBILITY_UNKNOWN = 0; EXPORT_ALL = 1;
+      EXPORT_TOP_LEVEL = 2; LOCAL_ALL = 3; STRICT = 4; } }
+  optional FieldPresence field_presence = 1; optional EnumType enum_type = 2;
+  optional RepeatedFieldEncoding repeated_field_encoding = 3;
+  optional Utf8Validation utf8_validation = 4; optional MessageEncoding message_encoding = 5;
+  optional JsonFormat json_format = 6; optional EnforceNamingStyle enforce_naming_style = 7;
+  optional VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility = 8;
+  extensions 1000 to 10000; }
+message FeatureSetDefaults {
+  message FeatureSetEditionDefault { optional Edition edition = 3;
+    optional FeatureSet overridable_features = 4; optional FeatureSet fixed_features = 5; }
+  repeated FeatureSetEditionDefault defaults = 1; optional Edition minimum_edition = 4;
+  optional Edition maximum_edition = 5; }
+message FieldOptions {
+  enum OptionRetention { RETENTION_UNKNOWN = 0; RETENTION_RUNTIME = 1; RETENTION_SOURCE = 2; }
+  enum OptionTargetType { TARGET_TYPE_UNKNOWN = 0; TARGET_TYPE_FILE = 1;
+    TARGET_TYPE_EXTENSION_RANGE = 2; TARGET_TYPE_MESSAGE = 3; TARGET_TYPE_FIELD = 4;
+    TARGET_TYPE_ONEOF = 5; TARGET_TYPE_ENUM = 6; TARGET_TYPE_ENUM_ENTRY = 7;
+    TARGET_TYPE_SERVICE = 8; TARGET_TYPE_METHOD = 9; }
+  message EditionDefault { optional string value = 2; optional Edition edition = 3; }
+  message FeatureSupport { optional Edition edition_introduced = 1;
+    optional Edition edition_deprecated = 2; optional string deprecation_warning = 3;
+    optional Edition edition_removed = 4; } }
+message ExtensionRangeOptions {
+  enum VerificationState { DECLARATION = 0; UNVERIFIED = 1; }
+  message Declaration { optional int32 number = 1; optional string full_name = 2;
+    optional string type = 3; optional bool reserved = 5; optional bool repeated = 6; } }
+message GeneratedCodeInfo { message Annotation { enum Semantic { NONE = 0; SET = 1; ALIAS = 2; } } }
+)";
+
+void add_missing_types(Scope& scope, Scope& newer) {
+    for (Enum& enumeration : newer.enums) {
+        if (std::ranges::count(scope.enums, enumeration.name, &Enum::name) == 0)
+            scope.enums.push_back(std::move(enumeration));
+    }
+    for (Message& message : newer.messages) {
+        const auto known = std::ranges::find(scope.messages, message.name, &Message::name);
+        if (known == scope.messages.end()) {
+            scope.messages.push_back(std::move(message));
+        } else {
+            add_missing_types(*known, message);
+        }
+    }
+}
+
 struct BuiltinFiles {
     BuiltinFiles() {
         namespace pb = google::protobuf;
@@ -92,7 +153,12 @@ struct BuiltinFiles {
               pb::Timestamp::descriptor(), pb::BoolValue::descriptor()}) {
             pb::FileDescriptorProto descriptor;
             type->file()->CopyTo(&descriptor);
-            add(descriptor.name(), read_descriptor(descriptor.SerializeAsString()).value());
+            File file = read_descriptor(descriptor.SerializeAsString()).value();
+            if (type == pb::FileOptions::descriptor()) {
+                File newer = parse_file(kNewerDescriptorTypes).value();
+                add_missing_types(file, newer);
+            }
+            add(descriptor.name(), std::move(file));
         }
         for (const auto& [path, declarations] : kDeclaredFiles) {
             std::string package(path.substr(0, path.rfind('/')));

@@ -198,7 +198,16 @@ Body put_mode(Call& call) {
 
 Body delete_mode(Call& call) {
     TRY_STATUS(call.permissions.require(Operation::alter_configs, ""));
-    if (!has_own(call, OptionKind::mode)) return std::unexpected(subject_not_found(call.subject));
+    const bool is_recursive = call.flag("recursive");
+    if (is_recursive && unqualified(call.subject).empty()) {
+        for (const std::string& subject :
+             call.state.subjects_with(OptionKind::mode, call.context()))
+            call.change.erase_options(OptionKind::mode, subject);
+    }
+    if (!has_own(call, OptionKind::mode)) {
+        if (is_recursive) return "{}";
+        return std::unexpected(subject_not_found(call.subject));
+    }
     call.change.erase_options(OptionKind::mode, call.subject);
     return mode_json(call.mode());
 }

@@ -116,6 +116,16 @@ const Options* State::options(OptionKind kind, Text scope) const {
     return found == nullptr ? nullptr : found->options.get();
 }
 
+std::vector<std::string> State::subjects_with(OptionKind kind, Text context) const {
+    const std::string prefix = qualified(context, "");
+    std::vector<std::string> subjects;
+    for (const ScopeOptions& one : options_.from({kind, prefix})) {
+        if (one.kind != kind || !one.scope.starts_with(prefix)) break;
+        if (one.scope != prefix && context_of(one.scope) == context) subjects.push_back(one.scope);
+    }
+    return subjects;
+}
+
 const Options* State::options_in_effect(OptionKind kind, Text scope) const {
     const std::string context = qualified(context_of(scope), "");
     for (const Text candidate : {scope, Text(context), kGlobalScope}) {

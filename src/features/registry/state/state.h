@@ -152,6 +152,8 @@ public:
     [[nodiscard]] const Version* find_id(Text context, int32_t id) const;
     [[nodiscard]] const Version* find_id_in(Text subject, int32_t id, Visibility visibility) const;
     [[nodiscard]] const Options* options(OptionKind kind, Text scope) const;
+    /// The subjects of a context that have their own.
+    [[nodiscard]] std::vector<std::string> subjects_with(OptionKind kind, Text context) const;
     /// Those of the subject, else of its context, else the global ones, else null.
     [[nodiscard]] const Options* options_in_effect(OptionKind kind, Text scope) const;
     /// The subject that its config names as `alias`, or itself.
