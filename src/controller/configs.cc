@@ -59,7 +59,7 @@ struct Change {
 struct ResourceChange {
     ConfigResource resource;
     std::vector<Change> changes;
-    /// Whatever is not named is removed.
+    /// Those of Kafka's settings that are not named are removed.
     bool replaces = false;
 };
 
@@ -188,10 +188,8 @@ private:
 
     void remove_others() {
         for (const auto& [name, value] : before_) {
-            if (name == metadata::kBalancerMoves ||
-                name.starts_with(metadata::mirror_key::kPrefix) ||
-                name == setting::kOttlaBalancerDecommission.name)
-                continue;
+            // A tool that was written for Kafka omits them because it does not know them.
+            if (name.starts_with("ottla.")) continue;
             if (std::ranges::find(wanted_.changes, name, &Change::name) == wanted_.changes.end()) {
                 write(name, std::nullopt);
             }

@@ -9,7 +9,7 @@ from harness import Broker, cli
 from local_cluster import LocalCluster, wait_until
 from messages import Connection, error_codes
 
-TOPIC, BROKER = 2, 4
+TOPIC, BROKER, GROUP = 2, 4, 32
 POLICY_VIOLATION = 44
 PROTECTED = {"ottla.deletion.protection": "true"}
 DAY = 86_400_000
@@ -57,6 +57,39 @@ class Guards(unittest.TestCase):
         self.assertIn(b"kept", self.wire.fetch("t", 0, 0)[2])
         self.assertEqual(self.alter((TOPIC, "t", {"ottla.deletion.protection": "false"})), [True])
         cli(self.broker, "topic", "delete", "t")
+
+    def test_a_tool_that_replaces_all_settings_keeps_those_that_kafka_does_not_have(self):
+        self.connect(self.enterContext(Broker()))
+        self.wire.create_topic("t", 1)
+
+        def settings(kind, name):
+            request = {"resources": [{"resource_type": kind, "resource_name": name, "configuration_keys": None}]}
+            configs = self.wire.call("DescribeConfigs", 4, request)["results"][0]["configs"]
+            source = {TOPIC: 1, BROKER: 2 if name else 3, GROUP: 8}[kind]
+            return {one["name"]: one["value"] for one in configs if one["config_source"] == source}
+
+        for kind, name, ours, dropped, written in (
+            (TOPIC, "t", PROTECTED | {"ottla.delivery.headers.enable": "true"}, "segment.ms", "flush.ms"),
+            (BROKER, "", {"ottla.remote.retention.paused": "true", "ottla.trash.retention.ms": "9"},
+             "log.roll.ms", "log.flush.interval.ms"),
+            (BROKER, "1", {"ottla.trash.retention.ms": "9"}, "log.roll.ms", "log.flush.interval.ms"),
+            (GROUP, "g", {"ottla.share.ordering": "key"}, "share.session.timeout.ms", "consumer.session.timeout.ms"),
+        ):
+            with self.subTest(kind=kind, name=name):
+                # The cluster's min.insync.replicas cannot be removed.
+                kept = settings(kind, name) | {written: "50000"}
+                self.assertEqual(self.alter((kind, name, ours | {dropped: 50000})), [True])
+                self.assertEqual(self.alter((kind, name, kept), api="AlterConfigs"), [True])
+                wait_until(lambda: settings(kind, name) == ours | kept, 10)
+        self.refused("topic delete t", "ottla.deletion.protection")
+        cli(self.broker, "apply", "-", "--prune", stdin=b"topics: {t: {configs: {segment.ms: 1000}}}")
+        wait_until(lambda: settings(TOPIC, "t") == PROTECTED | {"segment.ms": "1000"}, 10)
+        self.assertEqual(self.alter((TOPIC, "t", {"ottla.deletion.protection": "false"}), api="AlterConfigs"), [True])
+        cli(self.broker, "topic", "delete", "t")
+        self.wire.create_topic("unset", 1, PROTECTED)
+        cli(self.broker, "config", "alter", "topic", "unset", "--unset", "ottla.deletion.protection")
+        wait_until(lambda: not settings(TOPIC, "unset"), 10)
+        cli(self.broker, "topic", "delete", "unset")
 
     def test_a_protected_topic_gets_no_unclean_leader(self):
         cluster = self.enterContext(LocalCluster(1))

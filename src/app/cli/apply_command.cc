@@ -236,8 +236,11 @@ private:
         const auto current = client::values_from(*entries, client::ConfigSource::topic);
         auto wanted = desired.topics.at(name).configs;
         for (const auto& [key, value] : current) {
-            // Throttles belong to a reassignment that is in progress.
-            if (prunes && !key.ends_with(".throttled.replicas")) wanted.try_emplace(key);
+            // Throttles belong to a reassignment that is in progress, and mirror state to its mirror.
+            const bool is_kept = key.ends_with(".throttled.replicas") ||
+                                 key.starts_with("ottla.mirror.") ||
+                                 key == "ottla.deletion.protection";
+            if (prunes && !is_kept) wanted.try_emplace(key);
         }
         TopicOverrides before;
         for (const client::ConfigEntry& entry : *entries)
