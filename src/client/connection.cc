@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/printable.h"
+#include "base/send_progress.h"
 #include "client/sasl_login.h"
 #include "ottla/log.h"
 #include "protocol/metadata.h"
@@ -27,6 +28,12 @@ constexpr Duration kCredentialsTimeout = 5s;
 /// It waits behind the requests in flight, and a JoinGroup takes minutes.
 constexpr Duration kRenewalTimeout = 10min;
 constexpr size_t kMostOfReason = 500;
+/// The first bytes of another protocol must not pass for the length of a response.
+constexpr size_t kMaxFirstResponseBytes = 100UZ * 1024 * 1024;
+/// The sending of a request of this size is watched, and so much acknowledged in an interval is progress.
+constexpr size_t kWatchedRequestBytes = 16UZ * 1024;
+constexpr uint64_t kMinSendProgress = 1024;
+constexpr Duration kSendWatchInterval = 500ms;
 
 /// The next bytes of `stream`. The rest of a frame that has begun is read where it belongs, without a copy.
 Task<Status> receive(Stream& stream, protocol::FrameReader& reader, std::vector<Buffer>& frames) {
@@ -42,27 +49,6 @@ Task<Status> receive(Stream& stream, protocol::FrameReader& reader, std::vector<
 }
 
 }  // namespace
-
-/// One request that waits for its answer, in the frame of its caller.
-class Connection::Answer final : public Awaitable<Answer> {
-public:
-    Answer(Connection& connection, Queue& queue, int32_t id)
-        : id(id), connection_(connection), queue_(queue) {}
-    void start() {
-        begin(connection_);
-        queue_.waiting.push_back(*this);
-    }
-    Result<Buffer> result() {
-        if (failed()) return std::unexpected(error());
-        return std::move(frame);
-    }
-    const int32_t id;
-    Buffer frame;
-
-private:
-    Connection& connection_;
-    Queue& queue_;
-};
 
 Connection::Connection(Ports ports, std::unique_ptr<Stream> stream, ConnectionOptions options)
     : ports_(ports),
@@ -233,16 +219,26 @@ Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadl
         constexpr Duration kPerByte = 250us;
         silent_since_ = ports_.runtime.now() + kPerByte * static_cast<int64_t>(frame.size());
     }
-    Answer answer(*this, post(std::move(frame), is_sasl), id);
-    Result<Buffer> result = co_await with_deadline(ports_.runtime, answer, deadline);
-    if (!result && result.error().code == ErrorCode::request_timed_out) {
-        const Error timeout{
-            ErrorCode::request_timed_out,
-            fmt::format("a request to {} timed out; it may still take effect", to_string(peer()))};
-        end(timeout);
-        co_return std::unexpected(timeout);
-    }
-    co_return result;
+    Runtime& runtime = ports_.runtime;
+    const bool is_watched = frame.size() >= kWatchedRequestBytes && deadline != kNever;
+    const Duration timeout = deadline - runtime.now();
+    Answer answer(runtime, id);
+    post(std::move(frame), is_sasl).waiting.push_back(answer);
+    uint64_t acknowledged = is_watched ? acknowledged_bytes(*stream_) : 0;
+    do {
+        auto done = answer.done.wait();
+        const Instant next_look = is_watched ? runtime.now() + kSendWatchInterval : kNever;
+        (void)co_await with_deadline(runtime, done, std::min(deadline, next_look));
+        if (answer.result) co_return *std::move(answer.result);
+        if (is_watched) {
+            const uint64_t before = std::exchange(acknowledged, acknowledged_bytes(*stream_));
+            if (acknowledged >= before + kMinSendProgress) progressed_at_ = runtime.now();
+        }
+        if (deadline != kNever) deadline = std::max(deadline, progressed_at_ + timeout);
+    } while (runtime.now() < deadline);
+    end({ErrorCode::request_timed_out,
+         fmt::format("a request to {} timed out; it may still take effect", to_string(peer()))});
+    co_return std::unexpected(reason_);
 }
 
 Status Connection::read_header(protocol::Reader& in, ApiKey key, int16_t version, int32_t id) {
@@ -274,24 +270,23 @@ void Connection::answered(Buffer frame) {
         end({ErrorCode::malformed, "received a response with no request in flight"});
         return;
     }
-    auto& oldest = static_cast<Answer&>(active_.waiting.pop_front());
-    const bool its_own =
-        frame.size() >= 4 && protocol::Reader(frame.slice(0, 4)).int32() == oldest.id;
-    oldest.frame = std::move(frame);
-    if (!its_own)
-        oldest.set_error({ErrorCode::malformed, "the response has an unexpected correlation id"});
-    ports_.runtime.ready(oldest);
-    if (!its_own)
-        end({ErrorCode::malformed, "responses are out of order: correlation id mismatch"});
+    Answer& oldest = active_.waiting.pop_front();
+    if (frame.size() >= 4 && protocol::Reader(frame.slice(0, 4)).int32() == oldest.id)
+        return oldest.finish(std::move(frame));
+    oldest.finish(fail(ErrorCode::malformed, "the response has an unexpected correlation id"));
+    end({ErrorCode::malformed, "responses are out of order: correlation id mismatch"});
 }
 
 Task<> Connection::read_loop() {
     Gate::Pass pass = inside_.enter();
-    protocol::FrameReader reader(options_.max_frame_bytes);
+    protocol::FrameReader reader(kMaxFirstResponseBytes);
     std::vector<Buffer> frames;
     while (!ended_) {
+        const bool was_partial = reader.pending() != 0;
         auto receiving = receive(*stream_, reader, frames);
         const Status fed = co_await std::move(receiving);
+        if (fed && (was_partial || reader.pending() != 0)) progressed_at_ = ports_.runtime.now();
+        if (!frames.empty()) reader.limit(INT32_MAX);
         if (options_.stall_timeout) silent_since_ = ports_.runtime.now();
         for (Buffer& frame : frames) answered(std::move(frame));
         frames.clear();
@@ -328,20 +323,10 @@ void Connection::end(Error reason) {
     ended_ = true;
     reason_ = std::move(reason);
     active_.waiting.splice(held_.waiting);
-    while (!active_.waiting.empty()) {
-        Op& answer = active_.waiting.pop_front();
-        answer.set_error(reason_);
-        ports_.runtime.ready(answer);
-    }
+    while (!active_.waiting.empty()) active_.waiting.pop_front().finish(std::unexpected(reason_));
     outgoing_changed_.notify_all();
     end_event_.notify_all();
     stream_->close();
-}
-
-void Connection::cancel(Op& op) noexcept {
-    op.unlink();
-    op.set_error({ErrorCode::cancelled, {}});
-    ports_.runtime.ready(op);
 }
 
 Task<> Connection::close() {

@@ -9,6 +9,9 @@
 // with the reason. Versions: the newest that both sides know, unless the caller names one. Close it
 // and let `close` return before it dies (simulation excepted).
 //
+// A deadline limits stalls: while a request or response is partly transferred and moves, it moves every
+// call's deadline to the same distance from now as at the start of that call. A response may have any size.
+//
 // A SASL session that ends is renewed before that (KIP-368); requests made meanwhile are held back.
 #pragma once
 
@@ -36,7 +39,6 @@ struct SetupTimeout {
 
 struct ConnectionOptions {
     std::string client_id = "ottla";
-    size_t max_frame_bytes = 100 * 1024 * 1024;
     TlsProfilePtr tls{};  ///< null: plaintext
     security::SaslIdentity sasl{};
     /// Applied by a Connector. Without it, only the caller's deadline limits the setup.
@@ -47,7 +49,7 @@ struct ConnectionOptions {
     std::string cluster_id{};
 };
 
-class Connection final : OpOwner {
+class Connection final {
 public:
     /// Connects, asks for the broker's versions and proves who we are: sasl_authentication_failed,
     /// unsupported_sasl_mechanism.
@@ -99,6 +101,8 @@ public:
         return {};
     }
 
+    /// When a frame that takes several reads or writes last made progress.
+    [[nodiscard]] Instant progressed_at() const { return progressed_at_; }
     [[nodiscard]] bool has_ended() const { return ended_; }
     [[nodiscard]] const Error& reason() const { return reason_; }
     /// Wakes when it ends, for who has to know before the next request.
@@ -110,11 +114,21 @@ public:
     void abort() { end({ErrorCode::cancelled, "the connection was closed locally"}); }
 
 private:
-    class Answer;
+    /// One request that waits for its answer, in the frame of its caller.
+    struct Answer : Link {
+        Answer(Runtime& runtime, int32_t correlation_id) : id(correlation_id), done(runtime) {}
+        void finish(Result<Buffer> outcome) {
+            result = std::move(outcome);
+            done.notify_all();
+        }
+        const int32_t id;
+        std::optional<Result<Buffer>> result;
+        Event done;
+    };
     /// Frames that are not written yet, and who waits for answers (Answer), oldest first.
     struct Queue {
         Chain frames;
-        LinkList<Op> waiting;
+        LinkList<Answer> waiting;
     };
     /// `is_sasl`: it is not held back.
     Task<Result<Buffer>> exchange(Chain frame, int32_t id, Instant deadline, bool is_sasl = false);
@@ -135,7 +149,6 @@ private:
     Task<> write_loop();
     Task<> stall_loop();
     Task<Status> check_cluster(Instant deadline);
-    void cancel(Op& op) noexcept override;
 
     Ports ports_;
     std::unique_ptr<Stream> stream_;
@@ -143,6 +156,7 @@ private:
     std::vector<protocol::ApiVersionsResponse::ApiVersion> versions_;
     int32_t next_id_ = 1;
     Instant silent_since_;  // with a stall timeout
+    Instant progressed_at_;
     Queue active_;
     Queue held_;  // while the session is renewed
     bool is_renewing_ = false;

@@ -10,13 +10,13 @@
 #include "client/abort_filter.h"
 #include "client/offsets.h"
 #include "client/retry.h"
+#include "records/batch_limit.h"
 
 namespace ottla::client {
 
 namespace {
 
 constexpr int32_t kMaxFetchBytes = 50 * 1024 * 1024;
-constexpr size_t kMaxPlainBytes = 256 * 1024 * 1024;
 constexpr Duration kAnswerSlack = std::chrono::seconds(30);
 constexpr Duration kBackoff = std::chrono::milliseconds(100);
 /// How soon a partition is read that the topic has got.
@@ -59,7 +59,7 @@ Status append_records(const BatchView& batch,
                       Codecs& codecs,
                       std::vector<ConsumedRecord>& out) {
     if (batch.is_control() || batch.record_count() <= 0) return {};
-    TRY(const auto plain, codecs.records_of(batch, kMaxPlainBytes));
+    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {

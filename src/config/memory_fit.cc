@@ -30,7 +30,7 @@ std::vector<MemoryPart> memory_parts(const MemoryPlan& plan,
     std::vector<MemoryPart> parts = {
         {"recent records", plan.max_tail_bytes},
         {"requests", static_cast<uint64_t>(plan.request_bytes)},
-        {"connections and responses", plan.client_bytes},
+        {"connections and responses", plan.client_bytes + plan.slow_client_bytes},
         {"decompression", plan.decompressed_bytes},
         {"read cache", plan.read_ahead_bytes},
         {"indexes", plan.index_cache_bytes},
@@ -75,6 +75,7 @@ MemoryPlan fit_memory(const Settings& settings, uint64_t allowed, uint32_t shard
             plan_memory(budget, std::max<uint64_t>(allowed / kFitSteps * steps, 1), shards);
         // A batch that was accepted once has to stay readable.
         lower.decompressed_bytes = plan.decompressed_bytes;
+        lower.max_decompressed_bytes = plan.max_decompressed_bytes;
         lower.coordinator_state_bytes = plan.coordinator_state_bytes;
         lower.schema_bytes = plan.schema_bytes;
         lower.queue_bytes = plan.queue_bytes;

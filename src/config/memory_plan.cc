@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "records/batch_limit.h"
+
 namespace ottla::broker {
 namespace {
 
@@ -54,12 +56,16 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     plan.uses_huge_pages = share >= 4 * kMostTail;
     plan.request_bytes = static_cast<int64_t>(std::clamp(share, kLeastRequests, kMostRequests));
     plan.client_bytes = part(kLeastClients, kMostClients);
+    plan.slow_client_bytes = unknown ? 0 : (share - std::min<uint64_t>(share, plan.client_bytes)) / 2;
     // An eighth of the budget, but not more than another wants anyway.
     plan.cleaner_map_bytes = std::clamp(share / 2, kLeastMap, kMostMap);
     plan.index_cache_bytes = std::clamp(share / 8, kLeastIndexes, kMostIndexes);
     plan.producer_state_bytes = std::max(share / 2, kMebibyte);
     plan.coordinator_state_bytes = unknown ? UINT64_MAX : std::max(2 * share, 4 * kMebibyte);
     plan.decompressed_bytes = std::clamp(share, kLeastDecompressed, kMostDecompressed);
+    const uint64_t affordable = allowed == 0 ? share : allowed / 4 / std::max(shards, 1U);
+    plan.max_decompressed_bytes =
+        std::clamp<uint64_t>(affordable, plan.decompressed_bytes, kMaxStoredBatchBytes);
     const uint64_t received = unknown ? kMostReceived : budget / kReceivePart;
     plan.receive_bytes = std::clamp(received, kLeastReceived, kMostReceived);
     plan.journal_file_bytes = unknown || budget >= kSmallBudget ? kJournalFile : kSmallJournalFile;

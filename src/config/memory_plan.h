@@ -36,6 +36,9 @@ struct MemoryPlan {
     bool uses_huge_pages = false;
     int64_t request_bytes = 0;
     size_t client_bytes = 0;
+    /// What a large machine adds to that, half for requests and half for responses. Slow links hold
+    /// memory for long, so this part has no maximum.
+    size_t slow_client_bytes = 0;
     size_t cleaner_map_bytes = 0;
     size_t index_cache_bytes = 0;
     size_t producer_state_bytes = 0;
@@ -47,6 +50,9 @@ struct MemoryPlan {
     size_t queue_bytes = 0;
     /// What the records of one compressed batch may grow to while they are checked.
     size_t decompressed_bytes = 0;
+    /// The same for a topic with a larger max.message.bytes, and for a batch that is stored already,
+    /// which a larger node may have accepted. Beside the budget.
+    size_t max_decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.
     size_t receive_bytes = 0;
     /// The budget is under 512 MiB, so the hot tail cannot grow much.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "records/batch_limit.h"
 #include "records/control.h"
 #include "records/records.h"
 
@@ -13,7 +14,6 @@ namespace {
 /// Sizes, deltas and counts of one record, at most.
 constexpr size_t kRecordOverhead = 40;
 /// Kafka's own limit of a batch is far below.
-constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 
 size_t size_of(const StateRecord& record) {
     return kRecordOverhead + record.key.size() + (record.value ? record.value->size() : 0);
@@ -38,7 +38,7 @@ Status replay_control(const BatchView& batch, const Record& record, Machine& mac
 
 Status replay_batch(
     const Buffer& piece, const BatchView& batch, Offset from, Machine& machine, Codecs& codecs) {
-    TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
+    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
     RecordIterator records(batch, plain);
     for (Record record; records.next(record);) {
         const Offset at = batch.base_offset() + record.offset_delta;

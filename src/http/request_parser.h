@@ -32,6 +32,8 @@ public:
     bool take_continue();
     /// The size of the body that is arriving. A chunked one beyond `small` counts with the limit.
     [[nodiscard]] size_t expected_body_bytes(size_t small) const;
+    /// The head of a request has arrived, and not all of its body.
+    [[nodiscard]] bool is_in_body() const { return current_ != nullptr; }
     /// No part of a request has arrived.
     [[nodiscard]] bool is_idle() const { return received_.empty() && !current_; }
 

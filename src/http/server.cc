@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http/server.h"
 
+#include "base/send_progress.h"
+
 namespace ottla::http {
 
 namespace {
@@ -10,6 +12,9 @@ constexpr size_t kWriteBytes = 256UZ * 1024;
 constexpr size_t kSmallBodyBytes = 16UZ * 1024;
 /// What a request that waits for memory is assumed to hold: its first read.
 constexpr size_t kWaitingBytes = 64UZ * 1024;
+/// What counts as progress of a body, and what does while other requests wait for its memory.
+constexpr size_t kMinBodyProgress = 1024;
+constexpr size_t kMinContendedProgress = 128UZ * 1024;
 
 Response busy_response() {
     Response response = make_response(503, "too many large requests are in progress; try again\n");
@@ -203,6 +208,7 @@ Task<Result<Request>> Server::receive(Connection& connection, RequestParser& par
     Stream& stream = *connection.stream;
     const bool is_first = connection.state == State::receiving;
     Instant deadline = runtime.now() + (is_first ? limits_.transfer_timeout : limits_.idle_timeout);
+    size_t progress = 0;
     while (true) {
         auto parsed = parser.next();
         if (!parsed) {
@@ -227,6 +233,12 @@ Task<Result<Request>> Server::receive(Connection& connection, RequestParser& par
         auto read = stream.read();
         auto timed = with_deadline(runtime, read, deadline);
         CO_TRY(const Buffer bytes, co_await timed);
+        if (parser.is_in_body()) progress += bytes.size();
+        const bool is_contended = connection.reserved != 0 && waiting_for_memory_ != 0;
+        if (progress >= (is_contended ? kMinContendedProgress : kMinBodyProgress)) {
+            progress = 0;
+            deadline = runtime.now() + limits_.transfer_timeout;
+        }
         parser.append(bytes.text());
     }
 }
@@ -242,10 +254,9 @@ Task<Status> Server::send(Stream& stream, std::string head, Chain body) {
     }
     body = Chain();
     for (Chain& part : parts) {
-        auto write = stream.write(std::move(part));
-        const Instant deadline = ports_.runtime.now() + limits_.transfer_timeout;
-        auto timed = with_deadline(ports_.runtime, write, deadline);
-        CO_TRY_STATUS(co_await timed);
+        auto writing =
+            write_unless_stalled(ports_.runtime, stream, std::move(part), limits_.transfer_timeout);
+        CO_TRY_STATUS(co_await std::move(writing));
         if (parts.size() > 1) co_await ports_.runtime.yield();
     }
     co_return Status();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Server: serves a Handler on one address, with or without TLS, one request at a time on each connection.
 //
-// What clients can make it hold is bounded: the number of connections, the size of a request, the time that it takes
-// to arrive, and the time that a response takes to be read. At the connection limit, a new connection replaces the
-// oldest idle one, or else the oldest that the server is waiting for. So slow clients cannot keep a health check out.
+// What clients can make it hold is bounded: the number of connections, the size of a request, the time that its head
+// takes to arrive, and the time that a body or a response may stall. At the connection limit, a new connection replaces
+// the oldest idle one, or else the oldest that the server is waiting for. So slow clients cannot keep a health check out.
 //
 // A large body is read only when there is memory for all of it. A large response to a GET becomes a 503 while unread
 // responses fill theirs. Small requests and responses never wait for either.
@@ -28,7 +28,7 @@ struct Limits {
     size_t reserved_connections = SIZE_MAX;
     /// Between two requests of a connection.
     Duration idle_timeout = std::chrono::minutes(5);
-    /// For a whole request to arrive, and for each 256 KiB of a response to be read.
+    /// For the head of a request to arrive, and for its body or the response to make progress.
     Duration transfer_timeout = std::chrono::seconds(10);
     size_t head_bytes = RequestParser::kMaxHeadBytes;
     /// For the large bodies of requests, and as much for those of responses. One alone always fits.

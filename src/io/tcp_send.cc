@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/tcp_send.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -79,6 +81,16 @@ Sent send_pieces(int descriptor, const Chain& chain, SendPlace& place, size_t at
         }
     }
     return outcome;
+}
+
+uint64_t acknowledged_bytes_of(int descriptor) {
+    // The beginning of the kernel's tcp_info. The C library's copy ends before this field, and the two headers clash.
+    struct {
+        std::array<uint64_t, 15> earlier_fields;
+        uint64_t bytes_acked;
+    } info{};
+    socklen_t size = sizeof(info);
+    return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.bytes_acked : 0;
 }
 
 }  // namespace ottla::io

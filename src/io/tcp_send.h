@@ -30,4 +30,7 @@ struct Sent {
 /// Gathered sends until one of the ends above; `place` moves along. From any thread.
 Sent send_pieces(int descriptor, const Chain& chain, SendPlace& place, size_t at_most);
 
+/// Since the connection was opened; 0 if the kernel does not tell.
+uint64_t acknowledged_bytes_of(int descriptor);
+
 }  // namespace ottla::io

@@ -365,6 +365,10 @@ void TcpConnection::limit_receive_window(int bytes) {
     set_socket_buffer(socket_.native_handle(), SO_RCVBUF, bytes);
 }
 
+uint64_t TcpConnection::acknowledged_bytes() {
+    return closed_ ? 0 : acknowledged_bytes_of(socket_.native_handle());
+}
+
 void TcpConnection::close() {
     if (std::exchange(closed_, true)) return;
     finish_read(closed_error());

@@ -21,6 +21,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/send_progress.h"
 #include "io/io_threads.h"
 #include "io/options.h"
 #include "io/receive_buffer.h"
@@ -76,6 +77,7 @@ public:
     void close();
     std::unique_ptr<DetachedStream> detach();
     void limit_receive_window(int bytes);
+    [[nodiscard]] uint64_t acknowledged_bytes();
     void cancel(Op& op) noexcept override;
     [[nodiscard]] const Endpoint& local() const { return local_; }
     [[nodiscard]] const Endpoint& peer() const { return peer_; }
@@ -135,7 +137,7 @@ private:
     bool closed_ = false;
 };
 
-class TcpStream final : public Stream, public ReceiveWindow {
+class TcpStream final : public Stream, public ReceiveWindow, public SendProgress {
 public:
     explicit TcpStream(std::shared_ptr<TcpConnection> connection)
         : connection_(std::move(connection)) {}
@@ -146,6 +148,7 @@ public:
     void close() override { connection_->close(); }
     std::unique_ptr<DetachedStream> detach() override { return connection_->detach(); }
     void limit_receive_window(int bytes) override { connection_->limit_receive_window(bytes); }
+    uint64_t acknowledged_bytes() const override { return connection_->acknowledged_bytes(); }
     const Endpoint& local() const override { return connection_->local(); }
     const Endpoint& peer() const override { return connection_->peer(); }
     std::string peer_principal() const override { return connection_->peer_principal(); }

@@ -229,6 +229,9 @@ Task<> RaftDriver::run() {
     const Gate::Pass inside = gate_.enter();
     if (!inside) co_return;
     while (!stopped()) {
+        const auto progressed_at =
+            options_.link == nullptr ? std::nullopt : options_.link->fetch_progressed_at();
+        if (progressed_at) raft_.fetch_progressed(*progressed_at);
         raft_.tick(ports_.runtime.now(), ports_.runtime.wall_time());
         const uint64_t promises = raft_.promises();
         RaftOutput output = raft_.take_output();

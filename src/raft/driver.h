@@ -31,6 +31,7 @@
 #include "ottla/sync.h"
 #include "ottla/witness.h"
 #include "protocol/api_key.h"
+#include "raft/fetch_size.h"
 #include "raft/founding.h"
 #include "raft/metadata_log.h"
 #include "raft/quorum_contact.h"
@@ -215,6 +216,7 @@ private:
     Ports ports_;
     std::unique_ptr<MetadataLog> log_;
     Raft raft_;
+    FetchSize fetch_size_;
     const RaftOptions options_;
     RaftListener& listener_;
     RecentBatches recent_;

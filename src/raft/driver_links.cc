@@ -102,11 +102,17 @@ void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {
 
 Task<Result<Reply>> RaftDriver::exchange(VoterEndpoint to, Request request, Instant deadline) {
     founding_.stamp(request);
+    if (auto* const fetch = std::get_if<FetchRequest>(&request))
+        fetch->max_bytes = std::min(fetch->max_bytes, fetch_size_.max_bytes());
+    if (auto* const piece = std::get_if<SnapshotRequest>(&request))
+        piece->max_bytes = fetch_size_.max_bytes();
+    const Instant sent_at = ports_.runtime.now();
     EncodedRequest encoded = encode_request(request, options_.cluster_id);
     const Endpoint endpoint{to.host, to.port};
     auto asking = options_.link->ask(endpoint, encoded.key, encoded.version,
                                      std::move(encoded.body), deadline);
     CO_TRY(Buffer body, co_await std::move(asking));
+    fetch_size_.received(body.size(), ports_.runtime.now() - sent_at, options_.timeouts.fetch);
     co_return decode_reply(request, encoded.version, std::move(body));
 }
 

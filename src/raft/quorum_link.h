@@ -3,6 +3,8 @@
 // the client that speaks to them stands above this module.
 #pragma once
 
+#include <optional>
+
 #include "base/round_trip.h"
 #include "ottla/buffer.h"
 #include "ottla/result.h"
@@ -24,6 +26,9 @@ public:
         Endpoint to, protocol::ApiKey key, int16_t version, Buffer body, Instant deadline) = 0;
 
     [[nodiscard]] virtual HandshakeCost handshake_cost() const { return {}; }
+
+    /// When the response to a Fetch or FetchSnapshot that is in flight last made progress.
+    [[nodiscard]] virtual std::optional<Instant> fetch_progressed_at() const { return std::nullopt; }
 
     /// The driver closes: whatever it has asked ends now, with `cancelled`.
     virtual void hang_up() {}

@@ -150,6 +150,8 @@ public:
     Result<Offset> propose(Instant now, Buffer batch);
     /// Leads no more and says so to the others; it may lead a later epoch.
     void resign(Instant now);
+    /// A part of the response to a fetch arrived at that time, so the leader was not silent.
+    void fetch_progressed(Instant at);
     /// Everything handed out in `append` up to `end` is durable.
     void persisted(Offset end);
     /// A snapshot stands for everything before `id.end` now; the log may still begin earlier.

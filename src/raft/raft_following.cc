@@ -152,6 +152,11 @@ void Raft::heard_leader() {
     deadline_ = now_ + leader_timeout() + turn();
 }
 
+void Raft::fetch_progressed(Instant at) {
+    if (role_ != Role::follower || at <= fetch_sent_ || resets_ > 0) return;
+    deadline_ = std::max(deadline_, at + timeouts_.fetch + turn());
+}
+
 /// A fetch that brings nothing new has waited at the leader for exactly as long as it asked to.
 void Raft::measure_round_trip(const FetchRequest& asked, const FetchAnswer& answer) {
     const Duration rest = now_ - fetch_sent_ - asked.max_wait;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "records/batch_limit.h"
 #include "records/delivery_headers.h"
 #include "records/records.h"
 
@@ -48,6 +49,11 @@ Result<BatchView> only_batch(std::span<const std::byte> bytes) {
 }
 
 Status check_message_size(size_t bytes, const ProduceRules& rules) {
+    if (bytes > kMaxStoredBatchBytes && rules.max_message_bytes > kMaxStoredBatchBytes) {
+        return fail(ErrorCode::message_too_large,
+                    fmt::format("the record batch has {} bytes, more than a broker can store ({})",
+                                bytes, kMaxStoredBatchBytes));
+    }
     if (bytes <= rules.max_message_bytes) return {};
     return fail(ErrorCode::message_too_large,
                 fmt::format("the record batch has {} bytes, more than max.message.bytes ({})",

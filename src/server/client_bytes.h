@@ -2,8 +2,8 @@
 // ClientBytes: memory of one shard that is held at the pace of the other side of a connection. It is
 // the base of ReceiveMemory (requests that are arriving) and ResponseMemory (responses not read yet).
 //
-// A connection that has kept the broker waiting for `timeout` is closed, but only while another one
-// waits for this memory. So nobody waits for ever, and a slow client alone is left in peace.
+// A connection that has made no progress for `timeout` is closed, but only while another one waits
+// for this memory. So nobody waits for ever, and a client that is merely slow keeps its connection.
 // Belongs to one shard; holders and waiters end before it.
 #pragma once
 

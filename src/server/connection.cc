@@ -196,7 +196,7 @@ Task<Result<std::vector<Buffer>>> Connection::read_frames() {
     }
     if (frames) CO_TRY_STATUS(meet_peer());
     const bool silent = !frames && frames.error().code == ErrorCode::request_timed_out;
-    const bool may_wait = !answers_.empty() && !session_.is_stranger();
+    const bool may_wait = (!answers_.empty() || writing_) && !session_.is_stranger();
     if (silent && may_wait) co_return std::vector<Buffer>{};
     co_return frames;
 }
@@ -265,8 +265,8 @@ Task<Result<std::vector<Buffer>>> Connection::fill(Instant deadline) {
                             : std::max(frames_.pending(), broker::ReceiveMemory::kSmallFrame);
     const size_t max_bytes = std::min({into.size(), step, services_.limits.fill_bytes});
     while (true) {
-        const Instant silent = services_.runtime.now() + broker::ReceiveMemory::kMaxSilence;
-        const Instant until = arriving_.has_grant() ? std::min(deadline, silent) : deadline;
+        const Instant review = services_.runtime.now() + broker::ReceiveMemory::kReviewInterval;
+        const Instant until = arriving_.has_grant() ? std::min(deadline, review) : deadline;
         auto read = stream_->read_into(block, offset, max_bytes);
         auto timed = with_deadline(services_.runtime, read, until);
         const Result<size_t> count = co_await timed;
@@ -276,7 +276,7 @@ Task<Result<std::vector<Buffer>>> Connection::fill(Instant deadline) {
         }
         const bool was_silent = count.error().code == ErrorCode::request_timed_out;
         if (!was_silent || until == deadline) co_return std::unexpected(count.error());
-        arriving_.was_silent();
+        arriving_.review();
         if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
     }
 }
@@ -536,10 +536,9 @@ Task<Status> Connection::write(Chain together) {
 
 Task<Status> Connection::write_part(Chain part) {
     const size_t bytes = part.size();
-    const Instant deadline = idle_deadline();
-    auto sending = stream_->write(std::move(part));
-    auto timed = with_deadline(services_.runtime, sending, deadline);
-    CO_TRY_STATUS(co_await timed);
+    const Duration timeout = idle_deadline() - services_.runtime.now();
+    auto sending = write_unless_stalled(services_.runtime, *stream_, std::move(part), timeout, this);
+    CO_TRY_STATUS(co_await std::move(sending));
     unsent_.hold(unsent_.bytes() - bytes);
     unsent_.progressed();
     changed_.notify_all();

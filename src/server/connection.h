@@ -19,6 +19,7 @@
 #include <deque>
 #include <memory>
 
+#include "base/send_progress.h"
 #include "ottla/log.h"
 #include "ottla/ports.h"
 #include "ottla/test_faults.h"
@@ -78,7 +79,7 @@ protected:
     ~EntryGate() = default;
 };
 
-class Connection final : private broker::ClientBytes::Owner {
+class Connection final : private broker::ClientBytes::Owner, private WriteObserver {
 public:
     /// `protection`: of the listener; null: none.
     Connection(ConnectionServices& services,
@@ -171,6 +172,7 @@ private:
     Task<Status> write_part(Chain part);
     Chain take_ready(bool& last, size_t& unused_bytes);
     void evict(const std::string& why) override;
+    void write_progressed() override { unsent_.progressed(); }
     void say_closing(const std::string& why);
     [[nodiscard]] bool may_start(Next next) const;
     [[nodiscard]] size_t max_unsent_bytes() const;

@@ -30,14 +30,17 @@ ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& node) {
     const size_t produce =
         configured > 0 ? requests / 2 : std::min(requests / 2, max_unreplicated_bytes(node.memory));
     const size_t clients = node.memory.client_bytes;
+    const size_t slow = node.memory.slow_client_bytes / 2;
+    const size_t arriving = configured > 0 ? std::max(clients / 4, produce) : clients / 4 + slow;
     const int64_t idle = node.settings.number(setting::kConnectionsMaxIdleMs);
     return {.produce_requests = std::max<size_t>(produce, 1),
             .other_requests = std::max<size_t>(requests / 8, 1),
-            .arriving_produce = clients / 4,
-            .arriving_other = clients / 16,
+            .arriving_produce = arriving,
+            .arriving_other = (clients + slow) / 16,
             .client_responses = clients / 4 * 3,
             .follower_responses = std::max(clients / 2, kMinFollowerResponses),
-            .stall_timeout = idle < 0 ? kStallTimeout : std::min(kStallTimeout, interval_of(idle))};
+            .stall_timeout = idle < 0 ? kStallTimeout : std::min(kStallTimeout, interval_of(idle)),
+            .response_overdraft = slow};
 }
 
 ConnectionMemory::ConnectionMemory(Runtime& runtime, const Sizes& sizes, LimitLog& limits)
@@ -49,7 +52,12 @@ ConnectionMemory::ConnectionMemory(Runtime& runtime, const Sizes& sizes, LimitLo
       arriving_produce_(runtime, sizes.arriving_produce, sizes.stall_timeout, limits),
       arriving_from_nodes_(runtime, sizes.arriving_other, sizes.stall_timeout, limits),
       arriving_other_(runtime, sizes.arriving_other, sizes.stall_timeout, limits),
-      client_responses_(runtime, sizes.client_responses, sizes.stall_timeout, limits),
-      follower_responses_(runtime, sizes.follower_responses, sizes.stall_timeout, limits) {}
+      client_responses_(
+          runtime, sizes.client_responses, sizes.stall_timeout, limits, sizes.response_overdraft),
+      follower_responses_(runtime,
+                          sizes.follower_responses,
+                          sizes.stall_timeout,
+                          limits,
+                          sizes.response_overdraft) {}
 
 }  // namespace ottla::broker

@@ -37,8 +37,10 @@ public:
         size_t arriving_other = 0;
         size_t client_responses = 0;
         size_t follower_responses = 0;
-        /// How long a connection may keep others waiting for memory.
+        /// How long a connection may make no progress while others wait for memory.
         Duration stall_timeout{};
+        /// Beyond each limit on responses, for those of the smallest size.
+        size_t response_overdraft = 0;
     };
     /// For the client listeners of one shard.
     static Sizes sizes_of(const NodeFacts& node);

@@ -21,9 +21,11 @@ size_t smallest_for(size_t wanted, size_t at_least) {
 
 }  // namespace
 
-ResponseMemory::ResponseMemory(Runtime& runtime, size_t limit, Duration timeout, LimitLog& limits)
+ResponseMemory::ResponseMemory(
+    Runtime& runtime, size_t limit, Duration timeout, LimitLog& limits, size_t overdraft)
     : ClientBytes(runtime, limit, timeout, "of its responses have not been read"),
-      limits_(limits) {}
+      limits_(limits),
+      overdraft_(overdraft) {}
 
 ResponseMemory::Reservation::Reservation(ResponseMemory& memory, size_t bytes)
     : memory_(&memory), bytes_(bytes) {
@@ -47,7 +49,7 @@ bool ResponseMemory::can_reserve(size_t wanted, size_t at_least) const {
 
 bool ResponseMemory::has_capacity(size_t smallest) const {
     const bool others_will_release = reservations_ != 0 || waits_for_any_client();
-    return free() >= smallest || !others_will_release;
+    return fits(smallest) || !others_will_release;
 }
 
 ResponseMemory::Reservation ResponseMemory::share_of(size_t wanted, size_t smallest) {

@@ -43,7 +43,7 @@ constexpr std::array<Row, kLimits> kRows = {{
      "slowed down (ottla.memory.bytes, queued.max.request.bytes)"},
     {receive_memory, "receive_memory", info,
      "partially received requests have reached their memory limit of {} bytes, so large ones are "
-     "read one after another (ottla.memory.bytes)"},
+     "read one after another (ottla.memory.bytes, queued.max.request.bytes)"},
     {response_memory, "response_memory", info,
      "responses that clients have not read have reached their memory limit of {} bytes, so fetches "
      "return less or wait (ottla.memory.bytes)"},

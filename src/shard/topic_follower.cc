@@ -29,7 +29,7 @@ Status collect_records(const Services& services,
                        std::vector<TopicFollower::Record>& found) {
     if (batch.is_control()) return {};
     TRY(const auto plain,
-        services.codecs.records_of(batch, services.node.memory.decompressed_bytes));
+        services.codecs.records_of(batch, services.node.memory.max_decompressed_bytes));
     RecordIterator records(batch, plain);
     for (Record record; records.next(record);) {
         const Offset offset = batch.base_offset() + record.offset_delta;

@@ -6,8 +6,8 @@ if(NOT OTTLA_HARDENING OR NOT OTTLA_USER_FLAGS MATCHES " -O[^0]" OR OTTLA_SANITI
     list(REMOVE_ITEM names hardening)
 endif()
 # Plain `./dev test` leaves these out.
-set(long_tests agreement backpressure extreme_requests large_decisions long_absence partitions refused_calls resources
-    runbooks stay_up)
+set(long_tests agreement backpressure extreme_requests large_decisions large_records long_absence partitions
+    refused_calls resources runbooks slow_links stay_up)
 foreach(name ${names})
     set(length short)
     if(name IN_LIST long_tests)
@@ -19,4 +19,4 @@ foreach(name ${names})
         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
         ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
-set_tests_properties(integration_extreme_requests PROPERTIES TIMEOUT 900)
+set_tests_properties(integration_extreme_requests integration_large_records PROPERTIES TIMEOUT 900)

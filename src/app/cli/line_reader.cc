@@ -59,6 +59,11 @@ bool LineReader::is_ready() {
     return true;
 }
 
+bool LineReader::is_too_long() {
+    while (!has_line()) fill();
+    return scanned_ - start_ > max_bytes_;
+}
+
 Result<std::optional<std::string>> LineReader::next() {
     while (!has_line()) fill();
     if (error_ != 0) {

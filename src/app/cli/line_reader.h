@@ -2,6 +2,7 @@
 // Reads a file or standard input in lines, with bounded memory. It blocks the calling thread.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -26,6 +27,9 @@ public:
     /// Without its "\n" or "\r\n", and without a byte order mark at the start of the input; nothing at the
     /// end. message_too_large comes as soon as a line passes the limit, and the next call returns the line that follows.
     Result<std::optional<std::string>> next();
+    /// Whether `next` would return message_too_large. It waits for the writer as `next` does.
+    bool is_too_long();
+    void raise_limit(size_t max_bytes) { max_bytes_ = std::max(max_bytes_, max_bytes); }
     /// Whether `next` would return without waiting for the writer. It may read ahead.
     bool is_ready();
     /// "line 7", "events.txt, line 7", or the name of a file that is read whole.

@@ -6,6 +6,9 @@
 #include <list>
 
 #include "app/cli/topics.h"
+#include "base/numbers.h"
+#include "client/configs.h"
+#include "records/batch_limit.h"
 
 namespace ottla::app {
 namespace {
@@ -62,6 +65,8 @@ Task<Status> ProduceLoop::send_file(Session session,
                                     client::Producer& producer,
                                     LineReader& reader) {
     for (bool has_more = true; has_more;) {
+        show_prompt();
+        if (reader.is_too_long()) co_await fit_line_limit(session, reader);
         Round round;
         const int64_t first_line = reader.line_number() + 1;
         CO_TRY(has_more, read_round(reader, round));
@@ -85,11 +90,21 @@ Task<Status> ProduceLoop::send_file(Session session,
     co_return Status();
 }
 
+Task<> ProduceLoop::fit_line_limit(Session session, LineReader& reader) {
+    const auto configs = co_await client::describe_configs(session.client, client::ConfigOf::topic,
+                                                           topic, session.deadline());
+    if (!configs) co_return;
+    for (const client::ConfigEntry& entry : *configs) {
+        if (entry.name != "max.message.bytes") continue;
+        const size_t bytes = whole_number<size_t>(entry.value.value_or("")).value_or(0);
+        reader.raise_limit(std::min(bytes, kMaxStoredBatchBytes));
+    }
+}
+
 Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
-    show_prompt();
     size_t bytes = 0;
     for (size_t count = 0; count < max_batch_records && bytes < kMaxRoundBytes; ++count) {
-        if (count > 0 && !reader.is_ready()) break;
+        if (count > 0 && (!reader.is_ready() || reader.is_too_long())) break;
         auto line = reader.next();
         if (!line && line.error().code != ErrorCode::message_too_large)
             return std::unexpected(line.error());

@@ -58,6 +58,8 @@ private:
     using Round = std::map<int32_t, std::vector<Pending>>;
 
     Task<Status> send_file(Session session, client::Producer& producer, LineReader& reader);
+    /// Raises the limit of `reader` to what the topic takes.
+    Task<> fit_line_limit(Session session, LineReader& reader);
     /// Returns false at the end of the input.
     Result<bool> read_round(LineReader& reader, Round& round);
     Status add(std::string line, int64_t number, Round& round);

@@ -58,6 +58,7 @@ private:
         const Instant deadline = session_.deadline();
         HttpRequest request = common_;
         request.method = std::move(method);
+        request.limits_only_stalls = true;
         request.body = Buffer::copy_of(std::string_view(body));
         for (size_t attempt = 1;; ++attempt) {
             request.url = urls_.front() + target;

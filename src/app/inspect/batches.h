@@ -15,13 +15,14 @@
 #include "app/inspect/source.h"
 #include "ottla/buffer.h"
 #include "records/batch.h"
+#include "records/batch_limit.h"
 
 namespace ottla::app {
 
 class BatchWalk {
 public:
     /// Larger batches are not brought into memory: `whole` reports them.
-    static constexpr uint64_t kMostBatchBytes = uint64_t{512} << 20;
+    static constexpr uint64_t kMostBatchBytes = kMaxStoredBatchBytes;
 
     /// `base`: no offset below it is right here.
     BatchWalk(Source& source, int64_t base, Report& report)

@@ -38,7 +38,7 @@ constexpr std::array kEntryColumns = {
 };
 
 /// More than one group can hold: a larger length is not a length.
-constexpr uint64_t kMostGroupBytes = uint64_t{512} << 20;
+constexpr uint64_t kMostGroupBytes = uint64_t{1} << 30;
 
 struct FoundGroup {
     uint64_t position = 0;

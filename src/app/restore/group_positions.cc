@@ -9,13 +9,12 @@
 #include "protocol/coordinator_record.h"
 #include "protocol/group_records.h"
 #include "protocol/share_records.h"
+#include "records/batch_limit.h"
 #include "records/records.h"
 
 namespace ottla::app::restore {
 
 namespace {
-
-constexpr size_t kMaxPlainBatchBytes = 256UZ * 1024 * 1024;
 
 /// Nothing is a tombstone.
 using RecordValue = std::optional<Buffer>;
@@ -113,7 +112,7 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
 Status note_share_states(RestorePlan& plan, const Buffer& batches) {
     Codecs codecs;
     for (BatchCursor cursor(batches.span()); cursor.next() == BatchStep::batch;) {
-        TRY(const auto plain, codecs.records_of(cursor.batch(), kMaxPlainBatchBytes));
+        TRY(const auto plain, codecs.records_of(cursor.batch(), kMaxStoredBatchBytes));
         RecordIterator records(cursor.batch(), plain);
         for (Record record; records.next(record);) {
             const Buffer bytes = record.key ? Buffer::copy_of(*record.key) : Buffer();
@@ -132,7 +131,7 @@ Result<Buffer> rewrite_positions(const RestorePlan& plan,
                                  const BatchView& batch,
                                  Codecs& codecs) {
     const bool is_share_state = topic == broker::kShareStateTopic;
-    TRY(const auto plain, codecs.records_of(batch, kMaxPlainBatchBytes));
+    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
     BatchBuilder builder(
         codecs, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});
     RecordIterator records(batch, plain);

@@ -6,19 +6,19 @@
 #include "base/json.h"
 #include "base/json_writer.h"
 #include "features/registry/state/subject.h"
+#include "records/batch_limit.h"
 
 namespace ottla::app::restore {
 
 namespace {
 
 constexpr int64_t kSchemaIdJump = 100'000;
-constexpr size_t kMaxSchemaBatchBytes = 256U << 20U;
 constexpr std::string_view kMaxIdOf = "ottlaMaxIdOf";
 
 }  // namespace
 
 Status SchemaIds::note(const BatchView& batch, Codecs& codecs) {
-    TRY(const auto plain, codecs.records_of(batch, kMaxSchemaBatchBytes));
+    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
     RecordIterator records(batch, plain);
     for (Record record; records.next(record);) {
         if (!record.key || !record.value) continue;

@@ -30,7 +30,7 @@ constexpr int16_t kFetchVersion = 12;
 constexpr size_t kMaxRanges = 1000;
 constexpr size_t kMaxScannedBytes = 4UZ * 1024 * 1024;
 constexpr size_t kMaxResultBytes = 1024UZ * 1024;
-constexpr size_t kMaxBatchBytes = 32UZ * 1024 * 1024;
+constexpr size_t kMinBatchLimit = 32UZ * 1024 * 1024;
 /// The JSON of a larger batch is parsed on a worker thread.
 constexpr size_t kMaxInlineJsonBytes = 16UZ * 1024;
 constexpr int64_t kPreviewBytes = 2048;
@@ -190,7 +190,9 @@ Task<Status> RecordScan::scan(Range& range) {
 }
 
 Task<Status> RecordScan::scan_batch(const BatchView& batch, Range& range) {
-    CO_TRY(const auto plain, caller_.services().codecs.records_of(batch, kMaxBatchBytes));
+    const size_t max_bytes =
+        std::max(kMinBatchLimit, caller_.services().node.memory.max_decompressed_bytes);
+    CO_TRY(const auto plain, caller_.services().codecs.records_of(batch, max_bytes));
     scanned_bytes_ += plain.size();
     if (decoder_.is_empty() && (plain.size() <= kMaxInlineJsonBytes || !filter_.has_conditions())) {
         const Status scanned = scan_records(batch, plain, range);

@@ -56,9 +56,9 @@ void add_due_times(DueTimes& times,
     const WallTime written =
         batch.max_timestamp() <= WallTime{0} ? now : std::min(batch.max_timestamp(), now);
     if (batch.is_control()) return times.skip_to(batch.offset_end());
-    const auto plain =
-        obeys_headers ? services.codecs.records_of(batch, services.node.memory.decompressed_bytes)
-                      : fail(ErrorCode::not_found);
+    const auto plain = obeys_headers ? services.codecs.records_of(
+                                           batch, services.node.memory.max_decompressed_bytes)
+                                     : fail(ErrorCode::not_found);
     if (!plain) return times.add(batch.offset_end(), written);
     RecordIterator records(batch, *plain);
     for (Record record; records.next(record);)

@@ -122,7 +122,7 @@ BodyTask read_once(Call& call, int64_t& next, size_t max_bytes) {
     if (!data.records || data.records->empty()) co_return std::string(kNoRecords);
     auto unpack = [&] {
         return unpack_records(data, next, max_bytes,
-                              call.services().node.memory.decompressed_bytes);
+                              call.services().node.memory.max_decompressed_bytes);
     };
     auto records = co_await run_on_worker(call.runtime(), unpack);
     if (!records) co_return std::unexpected(kafka_error(records.error()));

@@ -323,7 +323,9 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     // Kafka's controller accepts the setting for them, and its brokers ignore it.
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);
-    role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
+    role.config.rules.max_decompressed_bytes =
+        std::clamp(role.config.rules.max_message_bytes, facts_.memory.decompressed_bytes,
+                   facts_.memory.max_decompressed_bytes);
     if (partition->leader_epoch.value() >= metadata::kUndeleteEpochGap) {
         const auto epoch = metadata::TrashEntry(image, topic.id).number(metadata::kTrashRestored);
         role.undelete_epoch = LeaderEpoch{static_cast<int32_t>(epoch.value_or(-1))};

@@ -57,7 +57,17 @@ Task<Result<Buffer>> WireQuorumLink::exchange(
     }
     auto calling =
         peers::call_in_common_version(*connection, key, version, std::move(body), deadline);
-    co_return co_await std::move(calling);
+    if (polls) polling_.push_back(connection);
+    Result<Buffer> response = co_await std::move(calling);
+    if (polls) polling_.erase(std::ranges::find(polling_, connection));
+    co_return response;
+}
+
+std::optional<Instant> WireQuorumLink::fetch_progressed_at() const {
+    std::optional<Instant> latest;
+    for (const client::Connection* const connection : polling_)
+        latest = std::max(latest.value_or(Instant()), connection->progressed_at());
+    return latest;
 }
 
 void WireQuorumLink::hang_up() {

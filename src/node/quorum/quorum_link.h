@@ -20,6 +20,7 @@ public:
     Task<Result<Buffer>> ask(
         Endpoint to, protocol::ApiKey key, int16_t version, Buffer body, Instant deadline) override;
     [[nodiscard]] HandshakeCost handshake_cost() const override { return handshake_; }
+    [[nodiscard]] std::optional<Instant> fetch_progressed_at() const override;
     void hang_up() override;
     /// Returns when no connection is left.
     Task<> close();
@@ -43,6 +44,8 @@ private:
     Runtime& runtime_;
     const HandshakeCost handshake_;
     client::Connections polls_;
+    /// Those of `polls_`, once for each request in flight.
+    std::vector<const client::Connection*> polling_;
     /// DescribeQuorum waits for an active controller, and so for votes and fetches: none may stand behind it.
     client::Connections questions_;
     client::Connections others_;

@@ -24,7 +24,7 @@ constexpr size_t kFilesAtOnce = 2;
 /// More than most groups are.
 constexpr uint64_t kFrontBytes = 128ULL * 1024;
 /// More than one group can hold: a larger length is not a length.
-constexpr uint64_t kMostGroup = 512ULL * 1024 * 1024;
+constexpr uint64_t kMostGroup = 1024ULL * 1024 * 1024;
 
 std::string retired_path(const std::string& directory, ShardIndex shard) {
     return join_path(directory, fmt::format("{}{}", kRetiredPrefix, shard.value()));

@@ -3,14 +3,13 @@
 
 #include <algorithm>
 
+#include "records/batch_limit.h"
 #include "records/records.h"
 #include "storage/read/cold_read.h"
 
 namespace ottla::storage {
 
 namespace {
-
-constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 
 /// The highest timestamp of the records at or after `from`.
 Result<WallTime> latest_in(const Chain& batches, Offset from, Codecs& codecs) {
@@ -24,7 +23,7 @@ Result<WallTime> latest_in(const Chain& batches, Offset from, Codecs& codecs) {
             latest = std::max(latest, batch.max_timestamp());
             continue;
         }
-        TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
+        TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
         RecordIterator records(batch, plain);
         for (Record record; records.next(record);) {
             if (batch.base_offset() + record.offset_delta >= from)
@@ -41,7 +40,7 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
                                                          WallTime at,
                                                          Offset log_start,
                                                          Codecs& codecs) {
-    TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
+    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {

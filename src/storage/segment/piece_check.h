@@ -23,12 +23,13 @@
 
 #include "ottla/types.h"
 #include "records/batch.h"
+#include "records/batch_limit.h"
 #include "storage/segment/leader_epochs.h"
 
 namespace ottla::storage {
 
-/// A batch length beyond it is damage, not a batch: more than a frame can carry.
-inline constexpr uint64_t kLargestBatch = 256ULL * 1024 * 1024;
+/// A batch length beyond it is damage, not a batch: more than a leader accepts.
+inline constexpr uint64_t kLargestBatch = kMaxStoredBatchBytes;
 
 /// What is known of the place where a piece of a segment begins.
 struct PieceRules {

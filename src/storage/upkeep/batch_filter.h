@@ -28,6 +28,7 @@
 #include "base/growing_buffer.h"
 #include "ottla/result.h"
 #include "records/batch.h"
+#include "records/batch_limit.h"
 #include "records/records.h"
 #include "storage/segment/transaction_index.h"
 #include "storage/upkeep/hashed_records.h"
@@ -80,7 +81,7 @@ struct CleaningRules {
     Offset map_end{0};
     /// Where the cleaning ends: the batch that ends there stays, if need be empty.
     Offset end{0};
-    size_t max_batch_bytes = 256UZ * 1024 * 1024;
+    size_t max_batch_bytes = kMaxStoredBatchBytes;
 };
 
 class BatchFilter {

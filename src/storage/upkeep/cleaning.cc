@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/page_memory.h"
+#include "records/batch_limit.h"
 #include "storage/flush/segment_swap.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/state/log_sums.h"
@@ -16,7 +17,6 @@ namespace {
 
 constexpr size_t kFilteredPerStep = 64UZ * 1024;
 constexpr size_t kFreedPerStep = 2UZ * 1024 * 1024;
-constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 
 CleanerFacts cleaner_info_of(const LogInstance& log, std::vector<CleanerSegment>& segments) {
     for (const auto& segment : log.state().segments()) {
@@ -229,7 +229,7 @@ Status Cleaning::note_keys(const BatchView& batch) {
         skipped = seen_.is_aborted(batch);
     }
     if (!skipped && batch.last_offset() >= plan_.first_dirty && batch.record_count() > 0) {
-        TRY(const auto plain, directory_.codecs().records_of(batch, kMaxDecompressed));
+        TRY(const auto plain, directory_.codecs().records_of(batch, kMaxStoredBatchBytes));
         HashedRecords records(batch, plain, *newest_);
         while (const HashedRecord* const record = records.next()) {
             const Offset offset = batch.base_offset() + record->offset_delta;

@@ -18,7 +18,7 @@ using protocol::MetadataResponse;
 const Endpoint kAddress{"machine", 9092};
 
 /// What the scripted broker does with the requests behind ApiVersions.
-enum class Script : uint8_t { answer, answer_with_wrong_id, stay_silent, hang_up };
+enum class Script : uint8_t { answer, answer_with_wrong_id, stay_silent, hang_up, trickle };
 
 Chain versions_answer(int32_t id) {
     ApiVersionsResponse response;
@@ -33,7 +33,17 @@ Chain metadata_answer(int32_t id) {
     return protocol::response_frame(id, 9, response);
 }
 
-Task<Status> answer_frame(Stream& stream, Buffer frame, Script script) {
+/// A byte a second. Of the response to the third request, only the first ten.
+Task<Status> trickle(Runtime& runtime, Stream& stream, int32_t id) {
+    const Buffer bytes = metadata_answer(id).flatten();
+    for (size_t at = 0; at < (id == 4 ? 10 : bytes.size()); ++at) {
+        (void)co_await runtime.sleep_for(1s);
+        CO_TRY_STATUS(co_await stream.write(Chain(bytes.slice(at, 1))));
+    }
+    co_return Status{};
+}
+
+Task<Status> answer_frame(Runtime& runtime, Stream& stream, Buffer frame, Script script) {
     protocol::Reader in(std::move(frame));
     CO_TRY(const auto header, protocol::decode_request_header(in));
     const int32_t id = header.correlation_id;
@@ -42,6 +52,7 @@ Task<Status> answer_frame(Stream& stream, Buffer frame, Script script) {
     if (script == Script::answer_with_wrong_id) {
         co_return co_await stream.write(metadata_answer(id + 1000));
     }
+    if (script == Script::trickle) co_return co_await trickle(runtime, stream, id);
     if (script == Script::hang_up) stream.close();
     co_return Status{};
 }
@@ -58,7 +69,8 @@ Task<> serve(Ports ports, Script script) {
         std::vector<Buffer> frames;
         if (!reader.feed(*bytes, frames)) break;
         for (Buffer& frame : frames) {
-            const Status done = co_await answer_frame(**stream, std::move(frame), script);
+            const Status done =
+                co_await answer_frame(ports.runtime, **stream, std::move(frame), script);
             if (!done) break;
         }
     }
@@ -97,6 +109,16 @@ TEST_F(ClientConnection, ManyRequestsInFlightEachGetTheirOwnAnswer) {
         ASSERT_TRUE(answers[i]);
         EXPECT_EQ(answers[i]->cluster_id, std::to_string(i + 2)) << "1 was ApiVersions";
     }
+    bench_.run(connection->close());
+}
+
+TEST_F(ClientConnection, ADeadlineLimitsTheStallsOfAResponseAndNotItsDuration) {
+    auto connection = open(Script::trickle);
+    const auto responses = ask(*connection, 3, 3s);
+    EXPECT_TRUE(responses[0]);
+    EXPECT_TRUE(responses[1]);
+    ASSERT_FALSE(responses[2]);
+    EXPECT_EQ(responses[2].error().code, ErrorCode::request_timed_out);
     bench_.run(connection->close());
 }
 

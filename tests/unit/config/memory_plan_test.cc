@@ -31,6 +31,18 @@ TEST(MemoryPlan, LargeMachinesGetNoMoreThanIsOfUse) {
     EXPECT_EQ(unknown.replay_bytes, plan.replay_bytes);
 }
 
+TEST(MemoryPlan, WhatSlowClientsAndLargeBatchesMayTakeFollowsTheMachine) {
+    const auto plan_of = [](uint64_t mebibytes) {
+        return fit_memory(Settings(), mebibytes * kMebibyte, 2);
+    };
+    EXPECT_EQ(plan_of(64).slow_client_bytes, 0U);
+    EXPECT_EQ(plan_of(1024).slow_client_bytes, 0U);
+    EXPECT_EQ(plan_of(24'576).slow_client_bytes, 736 * kMebibyte);
+    EXPECT_EQ(plan_of(64).max_decompressed_bytes, 8 * kMebibyte);
+    EXPECT_EQ(plan_of(1024).max_decompressed_bytes, 128 * kMebibyte);
+    EXPECT_EQ(plan_of(24'576).max_decompressed_bytes, 1000 * kMebibyte);
+}
+
 TEST(MemoryPlan, AllPartsFitTogetherWithEveryFeature) {
     Settings settings;
     for (const auto& [name, value] : {std::pair("ottla.memory.bytes", "0"),

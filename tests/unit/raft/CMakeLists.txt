@@ -1,5 +1,5 @@
 ottla_tests(description_test.cc driver_quorum_test.cc driver_test.cc format_test.cc metadata_retention_test.cc
-    quorum_state_test.cc quorum_world.cc wire_test.cc)
+    fetch_size_test.cc quorum_state_test.cc quorum_world.cc wire_test.cc)
 ottla_tests(lineage_test.cc metadata_log_test.cc snapshot_test.cc)
 ottla_tests(quorum_scenario_test.cc)
 ottla_tests(raft_scenario_test.cc)

@@ -187,6 +187,24 @@ protected:
         sender.may_read = false;
         runtime_.run();
     }
+    /// One step of a connection's read loop. With no bytes, its read has timed out.
+    void receive(Sender& sender, size_t frame_size, size_t bytes) {
+        if (!sender.may_read || !sender.evicted.empty()) return;
+        if (bytes == 0) return sender.receiver.review();
+        sender.receiver.hold(sender.receiver.bytes() + bytes);
+        sender.may_read = false;
+        runtime_.spawn(grow(memory_, sender, frame_size));
+        runtime_.run();
+    }
+    void send_for(Duration time, Sender& sender, size_t frame_size, size_t bytes_per_second) {
+        for (; time > 0s; time -= 250ms) {
+            runtime_.advance(250ms);
+            receive(sender, frame_size, bytes_per_second / 4);
+            runtime_.run();
+        }
+    }
+    /// Complete requests that wait for their pool.
+    void fill(size_t bytes) { senders_.emplace_back(memory_).receiver.hold(bytes); }
     [[nodiscard]] int64_t reading() const {
         return std::ranges::count(senders_, true, &Sender::may_read);
     }
@@ -258,14 +276,78 @@ TEST_F(ReceiveMemoryTest, AStalledSenderIsLeftInPeaceUntilAnotherWaits) {
     const Sender& slow = begin(100 * kMiB);
     EXPECT_EQ(stalled.evicted, "");
     begin(100 * kMiB);
-    EXPECT_EQ(
-        stalled.evicted,
-        "memory is low and 9437184 bytes of its requests have been incomplete or throttled by a "
-        "quota for 3600 s");
+    EXPECT_EQ(stalled.evicted,
+              "memory is low and 9437184 bytes of its requests have been stalled or throttled by a "
+              "quota for 3600 s");
     runtime_.advance(29s);
     EXPECT_EQ(slow.evicted, "");
     runtime_.advance(2s);
     EXPECT_NE(slow.evicted, "");
+}
+
+TEST_F(ReceiveMemoryTest, ASlowSenderIsPausedForAFastOneAndGoesOnAfterIt) {
+    fill(8 * kMiB);
+    Sender& slow = begin(10 * kMiB);
+    send_for(1min, slow, 10 * kMiB, 45'000);
+    Sender& fast = begin(10 * kMiB);
+    EXPECT_FALSE(fast.may_read);
+    send_for(250ms, slow, 10 * kMiB, 45'000);
+    EXPECT_TRUE(fast.may_read);
+    EXPECT_FALSE(slow.may_read);
+    finish(fast);
+    EXPECT_TRUE(slow.may_read);
+    EXPECT_EQ(slow.evicted, "");
+}
+
+TEST_F(ReceiveMemoryTest, SendersOfOneSpeedDoNotPauseEachOtherButOneThatTricklesIsPaused) {
+    fill(8 * kMiB);
+    Sender& trickling = begin(10 * kMiB);
+    Sender& first = begin(10 * kMiB);
+    Sender& second = begin(10 * kMiB);
+    for (int step = 0; step < 400; ++step) {
+        runtime_.advance(250ms);
+        receive(trickling, 10 * kMiB, 1);
+        receive(first, 10 * kMiB, 10'000);
+        receive(second, 10 * kMiB, 10'000);
+    }
+    EXPECT_GT(std::max(first.receiver.bytes(), second.receiver.bytes()), 3'800'000U);
+    EXPECT_EQ(trickling.evicted + first.evicted + second.evicted, "");
+}
+
+TEST_F(ReceiveMemoryTest, ASenderThatCannotBePausedGoesOnlyIfItWouldTakeTooLong) {
+    fill(20 * kMiB);
+    Sender& slow = begin(10 * kMiB, kMiB);
+    const Sender& fast = begin(10 * kMiB);
+    send_for(1min, slow, 10 * kMiB, 45'000);
+    EXPECT_EQ(slow.evicted, "");
+    EXPECT_FALSE(fast.may_read);
+    send_for(5s, slow, 10 * kMiB, 1000);
+    EXPECT_TRUE(slow.evicted.contains("would keep faster clients waiting")) << slow.evicted;
+}
+
+TEST_F(ReceiveMemoryTest, ASenderThatCannotBePausedGoesAfterTwoSecondsOfSilence) {
+    fill(20 * kMiB);
+    Sender& silent = begin(10 * kMiB, kMiB);
+    begin(10 * kMiB);
+    send_for(1750ms, silent, 10 * kMiB, 0);
+    EXPECT_EQ(silent.evicted, "");
+    send_for(250ms, silent, 10 * kMiB, 0);
+    EXPECT_TRUE(silent.evicted.contains("stalled after 1048576 bytes for 2 s")) << silent.evicted;
+}
+
+TEST_F(ReceiveMemoryTest, ACrowdThatTricklesMakesWayForANewSender) {
+    std::vector<Sender*> crowd(40);
+    for (Sender*& sender : crowd) sender = &begin(100 * kMiB, 0);
+    for (Sender* const sender : crowd) sender->receiver.hold(kMiB);
+    for (const Duration pause : {3s, 3s}) {
+        runtime_.advance(pause);
+        for (Sender* const sender : crowd) sender->receiver.review();
+    }
+    for (Sender* const sender : crowd) receive(*sender, 100 * kMiB, 1);
+    EXPECT_NE(crowd.back()->evicted, "");
+    const Sender& fast = begin(kMiB, 900 * kKiB);
+    EXPECT_EQ(fast.evicted, "");
+    EXPECT_TRUE(fast.may_read);
 }
 
 TEST_F(ReceiveMemoryTest, OfACrowdThatBroughtTooMuchAlongTheLastOnesGo) {
@@ -347,6 +429,19 @@ TEST_F(ResponseMemoryTest, AReaderThatStallsIsEvictedAndOneThatProgressesIsNot) 
     stalled.holder.hold(0);
     runtime_.run();
     EXPECT_EQ(waiting.reserved, kMiB);
+}
+
+TEST_F(ResponseMemoryTest, TheOverdraftGivesOnlyTheSmallestReservation) {
+    ResponseMemory memory(runtime_, 8 * kMiB, 30s, limits_, 2 * kMiB);
+    Reader slow(memory);
+    slow.holder.hold(8 * kMiB);
+    slow.holder.wait_for_client(true);
+    runtime_.spawn(read_into(memory, slow, 50 * kMiB, done_));
+    runtime_.run();
+    EXPECT_EQ(slow.reserved, kMiB);
+    EXPECT_TRUE(memory.can_reserve(50 * kMiB));
+    EXPECT_FALSE(memory.can_reserve(50 * kMiB, 2 * kMiB));
+    end_reads();
 }
 
 TEST_F(ResponseMemoryTest, AWaiterThatLeavesPassesItsPlaceOn) {

@@ -58,7 +58,7 @@ using LedPartitionPtr = std::shared_ptr<LedPartition>;
 LocalLog local_log(replication::Partition& partition);
 
 inline Decoder decoder_of(const broker::Services& services) {
-    return {services.codecs, services.node.memory.decompressed_bytes};
+    return {services.codecs, services.node.memory.max_decompressed_bytes};
 }
 
 }  // namespace ottla::mirroring

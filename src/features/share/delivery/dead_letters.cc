@@ -47,7 +47,7 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
                             .now = services_.ports.runtime.wall_time(),
                             .max_bytes = static_cast<size_t>(
                                 topic_number(settings, own, topic_setting::kMaxMessageBytes)),
-                            .max_decompressed_bytes = services_.node.memory.decompressed_bytes,
+                            .max_decompressed_bytes = services_.node.memory.max_decompressed_bytes,
                             .origin = {source_topic->id, leader_epoch}};
     if (options.copies_dead_records) {
         CO_TRY(params.originals, co_await read_originals(source.partition, records.front().offset));

@@ -162,7 +162,7 @@ Task<> SharePartition::preview_records() {
             if (batch.is_deliverable) {
                 const Buffer bytes = piece->bytes_of(batch);
                 preview_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
-                              services_.shard.node.memory.decompressed_bytes);
+                              services_.shard.node.memory.max_decompressed_bytes);
             }
             queue_->skip_preview_to(batch.end);
         }
@@ -199,7 +199,7 @@ Status SharePartition::index_piece(const LogPiece& piece) {
         if (batch.end <= queue_->index_end()) continue;
         const Buffer bytes = piece.bytes_of(batch);
         TRY_STATUS(index_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
-                               services_.shard.node.memory.decompressed_bytes));
+                               services_.shard.node.memory.max_decompressed_bytes));
     }
     return {};
 }
@@ -209,7 +209,7 @@ std::vector<AckRange> SharePartition::gaps_of(const LogPiece& piece, const LogBa
         return {};
     const Buffer bytes = piece.bytes_of(batch);
     return find_gaps(BatchView(bytes.span()), services_.shard.codecs,
-                     services_.shard.node.memory.decompressed_bytes);
+                     services_.shard.node.memory.max_decompressed_bytes);
 }
 
 Task<> SharePartition::remove_compacted() {
@@ -253,7 +253,7 @@ void SharePartition::take_from(const LogPiece& piece,
         for (const size_t index : needed) {
             records.append(filter_batch(piece.bytes_of(batches[index]), taken.ranges,
                                         services_.shard.codecs,
-                                        services_.shard.node.memory.decompressed_bytes));
+                                        services_.shard.node.memory.max_decompressed_bytes));
         }
         return;
     }
