@@ -73,7 +73,8 @@ class BackPressure(unittest.TestCase):
         self.addCleanup(self.broker.__exit__, None)
 
     def fill(self):
-        cli(self.broker, "topic", "create", TOPIC, "--partitions", "1", "--config", "segment.bytes=16777216")
+        cli(self.broker, "topic", "create", TOPIC, "--partitions", "1", "--config", "segment.bytes=16777216",
+            "--config", "retention.ms=-1")  # The records have the timestamp 0.
         wire = Wire(self.broker.port)
         whole = batch([b"x" * 1000] * 900)
         for _ in range(STORED // len(whole)):
