@@ -86,7 +86,7 @@ Task<TransactionAnswer> ask_until_free(TransactionCoordinators& local, Ask ask) 
                 continue;
             }
         }
-        if (is_fatal(*answer) && !std::exchange(is_confirmed, true)) {
+        if ((is_fatal(*answer) || answer->assumes_retry) && !std::exchange(is_confirmed, true)) {
             const Status confirmed = co_await confirm_coordinator(local, ask.id);
             if (!confirmed) co_return refusal(confirmed.error().code);
             continue;

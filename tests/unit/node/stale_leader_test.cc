@@ -4,6 +4,7 @@
 // It covers features/followers/isr_proposer, features/produce/acknowledgements, features/followers/directory_assignment,
 // replication/partition_metadata and raft/quorum_contact.
 #include "protocol/add_partitions_to_txn.h"
+#include "protocol/end_txn.h"
 #include "protocol/incremental_alter_configs.h"
 #include "protocol/init_producer_id.h"
 #include "tests/unit/node/cluster_world.h"
@@ -207,6 +208,65 @@ TEST_F(StaleLeader, ADeposedTransactionCoordinatorFailsNoProducerFromOldState) {
     EXPECT_EQ(add_partition(kFollower, producer.producer_id), ErrorCode::none);
     EXPECT_EQ(add_partition(kFollower, producer.producer_id + 1),
               ErrorCode::invalid_producer_id_mapping);
+}
+
+/// A producer of transaction version 1, whose requests are the same in each of its transactions.
+class DeposedCoordinator : public StaleLeader {
+protected:
+    void SetUp() override {
+        StaleLeader::SetUp();
+        begin({kLeader, kFollower}, "1");
+        create("__transaction_state", {kLeader, kFollower, kObserver},
+               {{"cleanup.policy", "compact"}});
+        world_.run_for(1s);
+        protocol::InitProducerIdRequest init;
+        init.transactional_id = "payments";
+        init.transaction_timeout_ms = 60'000;
+        producer_ = ask_node(kLeader, 4, init);
+        ASSERT_EQ(add(kLeader), ErrorCode::none);
+    }
+    void depose() {
+        world_.run_for(1s);
+        cut_from_controllers(kLeader);
+        world_.run_for(12s);
+    }
+    ErrorCode add(int32_t coordinator) {
+        protocol::AddPartitionsToTxnRequest request;
+        request.v3_and_below_transactional_id = "payments";
+        request.v3_and_below_producer_id = producer_.producer_id;
+        request.v3_and_below_producer_epoch = producer_.producer_epoch;
+        request.v3_and_below_topics.push_back({"t", {0}});
+        const auto results = ask_node(coordinator, 3, request).results_by_topic_v3_and_below;
+        return ErrorCode{results.at(0).results_by_partition.at(0).partition_error_code};
+    }
+    ErrorCode commit(int32_t coordinator) {
+        protocol::EndTxnRequest request;
+        request.transactional_id = "payments";
+        request.producer_id = producer_.producer_id;
+        request.producer_epoch = producer_.producer_epoch;
+        request.committed = true;
+        return ErrorCode{ask_node(coordinator, 3, request).error_code};
+    }
+
+private:
+    protocol::InitProducerIdResponse producer_;
+};
+
+TEST_F(DeposedCoordinator, DoesNotTakeTheNextCommitForARetry) {
+    ASSERT_EQ(commit(kLeader), ErrorCode::none);
+    depose();
+    ASSERT_EQ(add(kFollower), ErrorCode::none);
+    EXPECT_EQ(commit(kLeader), ErrorCode::coordinator_not_available);
+    EXPECT_EQ(commit(kFollower), ErrorCode::none);
+    EXPECT_EQ(commit(kFollower), ErrorCode::none) << "a true retry";
+}
+
+TEST_F(DeposedCoordinator, DoesNotTakeTheNextPartitionForARetry) {
+    depose();
+    ASSERT_EQ(commit(kFollower), ErrorCode::none);
+    EXPECT_EQ(add(kLeader), ErrorCode::coordinator_not_available);
+    EXPECT_EQ(add(kFollower), ErrorCode::none);
+    EXPECT_EQ(add(kFollower), ErrorCode::none) << "a true retry";
 }
 
 TEST_F(StaleLeader, OnlyTheLeaderJudgesTheFirstSequenceOfATransaction) {

@@ -141,7 +141,7 @@ Decision end_without_epoch(const KnownTransaction& known, const EndAsk& ask, Wal
         return grant(std::move(next));
     }
     if (from.is(ask.commits ? complete_commit : complete_abort)) {
-        return {.answer = {.producer = from.producer}};
+        return {.answer = {.producer = from.producer, .assumes_retry = true}};
     }
     return refuse(ErrorCode::invalid_txn_state);
 }
@@ -201,7 +201,10 @@ Decision decide(const KnownTransaction* known, const AddAsk& ask, WallTime now) 
         checked.answer.missing = std::move(missing);
         return checked;
     }
-    if (from.is(ongoing) && missing.empty()) return checked;
+    if (from.is(ongoing) && missing.empty()) {
+        checked.answer.assumes_retry = ask.version < kFirstRaisingEpochs;
+        return checked;
+    }
     Transaction next = step(from, ongoing, now);
     if (!from.is(ongoing)) {
         next.started = now;

@@ -63,6 +63,9 @@ struct TransactionAnswer {
     bool again = false;
     /// Partitions that were looked for and are not part of the transaction.
     PartitionNames missing;
+    /// A success that wrote nothing, because the request looks like a retry. In version 1 the
+    /// requests of the producer's next transaction look the same to a deposed coordinator.
+    bool assumes_retry = false;
     bool operator==(const TransactionAnswer&) const = default;
 };
 
