@@ -209,14 +209,32 @@ private:
             broker::StoredSegments some = co_await on(ShardIndex{shard}, collect);
             expected.push_back(std::move(some));
         }
+        ForgottenSegments forgotten;
+        if (const auto since = retained_since()) forgotten = {point_, *since};
         CO_TRY(const UnlistedSegments unlisted,
-               co_await find_unlisted_segments(*store_, std::move(expected)));
+               co_await find_unlisted_segments(*store_, std::move(expected), forgotten));
         if (!point_ || background_.is_stopped()) co_return fail(ErrorCode::would_block);
         auto filter = [&, newest = point_] {
             return SegmentAudit{started_at, named_by_points(unlisted.segments, *newest)};
         };
         audit_ = co_await run_on_worker(runtime(), filter);
+        if (!forgotten.empty()) {
+            CO_TRY_STATUS(co_await check_writer());
+            if (retained_since()) CO_TRY_STATUS(co_await forgotten.remove_expired(*store_));
+        }
         co_return unlisted.requests;
+    }
+
+    /// The start of the backup's retention. Empty while nothing may expire, or no point is so old.
+    [[nodiscard]] std::optional<WallTime> retained_since() const {
+        const Settings& settings = services_.metadata.settings();
+        if (!point_ || !may_delete_ || has_held_points_ || known_.list.points.empty() ||
+            settings.flag(setting::kOttlaRemoteRetentionPaused))
+            return std::nullopt;
+        const WallTime now = std::min(point_->name.time, runtime().wall_time());
+        const WallTime since{now.value() - settings.number(setting::kOttlaBackupRetentionMs)};
+        if (known_.list.points.begin()->first.time > since) return std::nullopt;
+        return since;
     }
 
     Task<> follow_points() {

@@ -21,12 +21,13 @@ public:
         listed_objects_.resize(segments_.size());
     }
 
-    void tick_off(const ObjectInfo& object) {
+    void tick_off(const ObjectInfo& object, ForgottenSegments& forgotten) {
         const auto name = remote::parse_segment_key(object.key);
         if (!name) return;
         const auto found =
             std::ranges::lower_bound(segments_, name->id, {}, &broker::StoredSegment::id);
-        if (found == segments_.end() || found->id != name->id) return;
+        if (found == segments_.end() || found->id != name->id)
+            return forgotten.consider(*name, object);
         if (!object.key.ends_with(".log") || !found->log_bytes || found->log_bytes == object.size)
             ++listed_objects_[static_cast<size_t>(found - segments_.begin())];
     }
@@ -47,16 +48,21 @@ private:
 
 }  // namespace
 
-Task<Result<UnlistedSegments>> find_unlisted_segments(
-    remote::BackupStore& store, std::vector<broker::StoredSegments> expected) {
+Task<Result<UnlistedSegments>> find_unlisted_segments(remote::BackupStore& store,
+                                                      std::vector<broker::StoredSegments> expected,
+                                                      ForgottenSegments& forgotten) {
     UnlistedSegments result;
-    if (std::ranges::all_of(expected, [](const auto& some) { return some.empty(); }))
-        co_return result;
+    auto is_needless = [&] {
+        return std::ranges::all_of(expected, [](const auto& some) { return some.empty(); }) &&
+               !forgotten.may_exist();
+    };
+    const bool skips = co_await run_on_worker(store.runtime(), is_needless);
+    if (skips) co_return result;
     auto make = [&expected] { return SegmentChecklist(std::exchange(expected, {})); };
     SegmentChecklist checklist = co_await run_on_worker(store.runtime(), make);
     ObjectPage page;
     auto compare = [&] {
-        for (const ObjectInfo& object : page.objects) checklist.tick_off(object);
+        for (const ObjectInfo& object : page.objects) checklist.tick_off(object, forgotten);
         return page.next.empty() ? checklist.unlisted() : broker::StoredSegments();
     };
     do {

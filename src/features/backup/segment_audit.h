@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "contracts/remote_logs.h"
+#include "features/backup/forgotten_segments.h"
 #include "remote/backup/backup_store.h"
 #include "remote/backup/point_history.h"
 
@@ -23,9 +24,11 @@ struct UnlistedSegments {
     int64_t requests = 0;
 };
 
-/// Those of `expected` of which an object is missing or cut off.
+/// Those of `expected` of which an object is missing or cut off. The objects of all other segments
+/// go to `forgotten`.
 Task<Result<UnlistedSegments>> find_unlisted_segments(remote::BackupStore& store,
-                                                      std::vector<broker::StoredSegments> expected);
+                                                      std::vector<broker::StoredSegments> expected,
+                                                      ForgottenSegments& forgotten);
 /// Leaves out those that no point names, which the brokers may have deleted meanwhile.
 remote::MissingSegments named_by_points(const broker::StoredSegments& unlisted,
                                         const remote::RestorePoint& newest);

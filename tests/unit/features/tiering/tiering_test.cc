@@ -217,6 +217,39 @@ TEST_F(TieredCluster, RetentionAndSwitchingOffDeleteObjects) {
     EXPECT_EQ(values_of(fetch(3).records), Values{"d"});
 }
 
+/// A restore leaves such segments: it lists only those that its logs need.
+TEST_F(TieredCluster, SegmentsThatTheMetadataHasForgottenExpireWithTheirOffsets) {
+    const auto add_copy = [this](char mark, int offset, int last_offset) {
+        for (const auto& [original, object] : std::map(bucket_.objects)) {
+            std::string key = original;
+            const std::string name = fmt::format("/{:020}-", offset);
+            if (!key.starts_with("t-") || !key.contains(name) || key.contains("zzzz")) continue;
+            key.replace(key.find(name) + name.size(), 5, std::string("zzzz") + mark);
+            std::string bytes(object.bytes.text());
+            const std::string end = fmt::format(R"("endOffset":{})", offset);
+            if (key.ends_with("manifest"))
+                bytes.replace(bytes.find(end) + end.size() - 1, 1, std::to_string(last_offset));
+            bucket_.objects[key] = {Buffer::copy_of(bytes), object.modified};
+        }
+    };
+    add_copy('a', 0, 0);
+    add_copy('b', 0, 1);
+    add_copy('c', 2, 2);
+    ASSERT_EQ(configure({{"retention.bytes", "100"}}), 0);
+    world_.run_for(60s);
+    EXPECT_EQ(std::pair(offset(-2), objects()), std::pair(1L, 18L)) << "a point may name them";
+    ASSERT_EQ(configure({{"ottla.backup.retention.ms", "0"}}, 4, ""), 0);
+    world_.run_for(60s);
+    EXPECT_EQ(objects(), 12) << "only the two segments that end at offset 1 are gone";
+    ASSERT_EQ(configure({{"ottla.remote.retention.paused", "true"}}, 4, ""), 0);
+    ASSERT_EQ(configure({{"retention.ms", "1"}}), 0);
+    world_.run_for(60s);
+    EXPECT_EQ(objects(), 12);
+    ASSERT_EQ(configure({{"ottla.remote.retention.paused", "false"}}, 4, ""), 0);
+    world_.run_for(60s);
+    EXPECT_EQ(objects(), 0);
+}
+
 TEST_F(TieredCluster, ADeletedTopicLosesItsObjectsAtItsPurgeAlthoughAllNodesCrash) {
     const protocol::DeleteTopicsRequest deletion{.topics = {{"t", {}}}};
     const Uuid topic_id = ask_node(kObserver, 6, deletion).responses.at(0).topic_id;
