@@ -3,7 +3,8 @@ ottla_module(controller PROTOCOL COLD
         event_counters.cc found_metadata.cc heartbeats.cc isr_changes.cc mutation_quotas.cc partitions.cc permits.cc
         placement.cc reassignments.cc refusal.cc topic_names.cc topics.cc upkeep.cc
     UNIT balancer/balancer.cc balancer/driver.cc balancer/plan.cc balancer/usage.cc
-    UNIT balancer/layout.cc balancer/departures.cc balancer/load_history.cc balancer/load_leveler.cc balancer/placement.cc
+    UNIT balancer/layout.cc balancer/departures.cc balancer/stored_loads.cc
+        balancer/load_history.cc balancer/load_leveler.cc balancer/placement.cc
     UNIT decision_batches.cc driver.cc proposer.cc
     UNIT mirrors.cc
     UNIT recovery_records.cc trash.cc

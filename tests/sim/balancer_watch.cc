@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/configs.h"
@@ -121,11 +122,18 @@ void BalancerWatch::run_until(const char* what, Condition condition) {
     --cluster_.clients_running;
 }
 
+/// The end of the clients' traffic counts only after a hold, and may then move replicas. So a cluster
+/// is at rest once the loads in its metadata have not changed for that long either.
 void BalancerWatch::expect_rest() {
+    // LoadHistory takes 9 + 30 intervals.
+    static constexpr Duration kLongestFall = std::chrono::seconds(13);
     last_change_ = cluster_.world.now();
-    run_until("a quiet cluster stops moving", [this] {
+    auto configs = image_.configs;
+    run_until("a quiet cluster stops moving", [this, &configs] {
+        if (!std::exchange(configs, image_.configs).is_same(image_.configs))
+            last_change_ = cluster_.world.now();
         return metadata::running_moves(image_).empty() &&
-               cluster_.world.now() > last_change_ + kRepairDelay;
+               cluster_.world.now() > last_change_ + kLongestFall;
     });
 }
 

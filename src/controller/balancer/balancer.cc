@@ -8,6 +8,7 @@
 
 #include "base/settings/balancer.h"
 #include "base/settings/replication.h"
+#include "controller/balancer/stored_loads.h"
 #include "controller/placement.h"
 #include "ottla/check.h"
 
@@ -58,6 +59,7 @@ Balancer::Balancer(const controller::Controller& controller, Instant now)
     : controller_(controller), seen_{.began = now, .last_change = now} {
     observe(now);
     seen_.departures = stored_departures(controller.image(), now);
+    seen_.loads = std::make_shared<LoadHistory>(stored_loads(controller.image()));
 }
 
 void Balancer::observe(Instant now) {
@@ -255,6 +257,8 @@ Balancer::Effects Balancer::next(Instant now) {
         effects.records.insert(effects.records.end(), changes.begin(), changes.end());
         checks_departures_ = !changes.empty();
     }
+    for (protocol::ConfigRecord& record : std::exchange(plan_.load_records, {}))
+        effects.records.emplace_back(std::move(record));
     const std::string* const stored =
         image.config_value(metadata::ResourceType::broker, "", metadata::kBalancerMoves);
     const std::string listed = metadata::encode_moves(running);

@@ -2,9 +2,41 @@
 #include "controller/balancer/load_history.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 
 namespace ottla::balancer {
+
+namespace {
+
+int64_t rounded_level(int64_t value) {
+    constexpr int kSignificantBits = 7;
+    const auto bits = static_cast<uint64_t>(value);
+    const auto dropped =
+        static_cast<unsigned>(std::max(64 - std::countl_zero(bits) - kSignificantBits, 0));
+    return static_cast<int64_t>(bits >> dropped << dropped);
+}
+
+}  // namespace
+
+LoadHistory::LoadHistory(const Summary& summary) {
+    for (const auto& [id, levels] : summary) {
+        Entry& entry = entries_.emplace_back(id, Entry()).second;
+        for (size_t i = 0; i < kResources; ++i)
+            entry.levels[i] = {.value = levels[i].value, .swings = levels[i].swings};
+    }
+}
+
+LoadHistory::Summary LoadHistory::summary() const {
+    Summary all;
+    for (const auto& [id, entry] : entries_) {
+        PlannedLevels levels{};
+        for (size_t i = 0; i < kResources; ++i)
+            levels[i] = {rounded_level(entry.levels[i].value), entry.levels[i].swings};
+        if (levels != PlannedLevels()) all.emplace_hint(all.end(), id, levels);
+    }
+    return all;
+}
 
 void LoadHistory::Level::add(int64_t sample) {
     trough_ttl = std::max(trough_ttl - 1, 0);
@@ -79,8 +111,10 @@ Load LoadHistory::of(const PartitionId& id) const {
     const auto found = std::ranges::lower_bound(entries_, id, {}, &Item::first);
     if (found == entries_.end() || found->first != id) return {};
     const auto& levels = found->second.levels;
-    if (!has_traffic_) return {levels[kStored].value, 0, 0};
-    return {levels[kStored].value, levels[kWritten].value, levels[kServed].value};
+    Load load{};
+    for (size_t i = 0; i < kResources; ++i)
+        load[i] = i == kStored || has_traffic_ ? rounded_level(levels[i].value) : 0;
+    return load;
 }
 
 }  // namespace ottla::balancer

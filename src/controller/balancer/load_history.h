@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -33,11 +34,26 @@ public:
     /// A day and a half at the default interval.
     static constexpr int32_t kLongHold = 4320;
 
+    struct PlannedLevel {
+        int64_t value = 0;
+        bool swings = false;
+        bool operator==(const PlannedLevel&) const = default;
+    };
+    using PlannedLevels = std::array<PlannedLevel, kResources>;
+    /// What a new controller needs to plan with the same loads.
+    using Summary = std::map<PartitionId, PlannedLevels>;
+
+    LoadHistory() = default;
+    /// Each hold begins again.
+    explicit LoadHistory(const Summary& summary);
+    [[nodiscard]] Summary summary() const;
+
     /// With one more sample. It has an entry for each partition that exists and has had load lately.
     [[nodiscard]] LoadHistory sampled(const metadata::MetadataImage& image,
                                       const Usage& usage,
                                       Instant now,
                                       bool holds_peaks = true) const;
+    /// Rounded down by under 2 %, so that the summary seldom changes.
     [[nodiscard]] Load of(const PartitionId& id) const;
     [[nodiscard]] Instant sampled_at() const { return sampled_at_; }
     /// The brokers measure traffic, but the window is not full yet.

@@ -10,6 +10,7 @@
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
 #include "controller/balancer/load_leveler.h"
+#include "controller/balancer/stored_loads.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
 #include "ottla/check.h"
@@ -148,9 +149,13 @@ private:
 
     void read_loads() {
         plan_.loads = input_.seen.loads;
-        if (!input_.is_preview && wait_until(plan_.loads->sampled_at() + options_.interval) == 0)
+        if (!input_.is_preview && wait_until(plan_.loads->sampled_at() + options_.interval) == 0) {
             plan_.loads = std::make_shared<LoadHistory>(plan_.loads->sampled(
                 image_, input_.seen.usage, input_.now, options_.resists_swings));
+            plan_.load_records =
+                load_changes(image_, options_.enables(Goal::balance) ? plan_.loads->summary()
+                                                                     : LoadHistory::Summary());
+        }
         loads_.reserve(sources_.size());
         for (size_t partition = 0; partition < sources_.size(); ++partition) {
             Load& load = loads_.emplace_back(plan_.loads->of(sources_[partition].id));

@@ -99,6 +99,8 @@ struct Plan {
     std::map<BrokerId, int64_t> leaving;
     std::shared_ptr<OfflineReplicas> offline = std::make_shared<OfflineReplicas>();
     std::shared_ptr<const LoadHistory> loads;
+    /// They store those loads.
+    std::vector<protocol::ConfigRecord> load_records;
     std::vector<protocol::ListPartitionReassignmentsResponse::OttlaBrokerLoad> broker_loads;
     /// What is left when no move helps.
     std::string uneven;

@@ -6,6 +6,7 @@
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
 #include "base/settings/object_store.h"
+#include "metadata/balancer_loads.h"
 #include "metadata/image_records.h"
 #include "metadata/mirrors.h"
 #include "metadata/trash.h"
@@ -22,6 +23,7 @@ bool is_worth_saving(const protocol::MetadataRecord& record) {
         return !std::holds_alternative<protocol::RegisterControllerRecord>(record);
     // It is a secret. Without it, a restored mirror also waits until the operator starts it again.
     if (config->resource_name.starts_with(metadata::kMirrorLoginPrefix)) return false;
+    if (config->resource_name.starts_with(metadata::kBalancerLoadPrefix)) return false;
     // A restored cluster has none of the logs in the trash.
     if (config->resource_type == static_cast<int8_t>(metadata::ResourceType::topic))
         return !config->resource_name.starts_with(metadata::kTrashPrefix);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "controller/balancer/placement.h"
+#include "controller/balancer/stored_loads.h"
 #include "controller/configs.h"
 #include "controller/reassignments.h"
 #include "features/followers/move_throttle.h"
@@ -316,6 +317,42 @@ TEST_F(LoadTest, ANewControllerMovesNothingBackUntilTheDepartureExpires) {
     EXPECT_EQ(partition("b", 0).leader, BrokerId{1});
 }
 
+TEST_F(LoadTest, ANewControllerKeepsThePeaksThatHoldUnevenNumbersInPlace) {
+    start("--");
+    create(assigned("nightly", {{0, {1}}}));
+    for (const char* const name : {"a", "b", "c"}) create(assigned(name, {{0, {2}}}));
+    const auto set_rate = [this](int64_t rate) {
+        loads["nightly"] = {0, 3 * rate, 3 * rate};
+        for (const char* const name : {"a", "b", "c"}) loads[name] = {0, rate, rate};
+    };
+    set("excluded.topics", "*");
+    for (const int64_t rate : {kMb, int64_t{0}, kMb, int64_t{0}}) {
+        set_rate(rate);
+        run(50);
+    }
+    set("excluded.topics", "");
+    ASSERT_EQ(run(50), 0U);
+    balancer.emplace(controller, now);
+    EXPECT_EQ(run(100), 0U);
+    EXPECT_EQ(run(LoadHistory::kLongHold), 1U) << "the peaks expire";
+    EXPECT_TRUE(stored_loads(controller.image()).empty());
+}
+
+TEST_F(LoadTest, LoadsAreStoredOnlyWhileTheyAreBalancedAndRarelyChange) {
+    start("--");
+    create(assigned("a", {{0, {1, 2}}}));
+    loads["a"] = {100 * kMb, kMb, 2 * kMb};
+    run(200);
+    const auto stored = stored_loads(controller.image());
+    EXPECT_EQ(stored.size(), 1U);
+    const auto before = end;
+    run(200);
+    EXPECT_LE(end - before, 3);
+    set("mode", "repair");
+    run(2);
+    EXPECT_TRUE(stored_loads(controller.image()).empty());
+}
+
 TEST_F(LoadTest, APartitionThatIsTooLargeForAnyBrokerStaysAndIsExplained) {
     start("---");
     create(topic("t", 1, 2));
@@ -346,6 +383,7 @@ TEST_P(RandomLoadTest, NewBrokersGetTheirPartAndSwingsThenMoveNothing) {
     }
     const auto half_period = static_cast<int>(between(10, 60));
     for (int half = 0; half < 8; ++half) {
+        if (half == 5) balancer.emplace(controller, now);  // A new controller.
         loads = half % 2 == 0 ? surge : steady;
         const size_t changes = run(half_period);
         EXPECT_TRUE(half < 4 || changes == 0) << changes << " in half-period " << half;
