@@ -5,6 +5,7 @@
 #include "controller/controller.h"
 #include "controller/placement.h"
 #include "metadata/directory_ids.h"
+#include "metadata/undelete.h"
 
 namespace ottla::controller {
 namespace {
@@ -36,6 +37,22 @@ bool awaits_leader(const metadata::MetadataImage& image,
            std::ranges::any_of(partition.replicas, has_disk);
 }
 
+/// The replica that is leaving has no log (metadata/undelete.h).
+std::optional<protocol::PartitionChangeRecord> withdraw(ElectionView view,
+                                                        const metadata::Topic& topic,
+                                                        PartitionIndex index,
+                                                        const metadata::Partition& partition) {
+    if (!partition.in_isr(view.leaving) && std::ranges::count(partition.eligible, view.leaving) == 0)
+        return std::nullopt;
+    view.unclean = true;
+    auto change = elect(view, topic, index, partition);
+    // It may have been elected, but it is no better last resort than the leader before it.
+    if (change && change->last_known_elr == std::vector{view.leaving.value()} &&
+        !partition.eligible.empty())
+        change->last_known_elr = {partition.eligible.back().value()};
+    return change;
+}
+
 }  // namespace
 
 ErrorCode Controller::assign_directory(const metadata::Broker& broker,
@@ -49,6 +66,11 @@ ErrorCode Controller::assign_directory(const metadata::Broker& broker,
     const metadata::Partition* const partition = topic->partition(index);
     if (partition == nullptr) return ErrorCode::unknown_topic_or_partition;
     if (!partition->has_replica(broker.id)) return ErrorCode::not_leader_or_follower;
+    if (directory == metadata::kAbsentDirectory) {
+        if (auto change = withdraw(view_of_leaving(broker.id), *topic, index, *partition))
+            records.emplace_back(*std::move(change));
+        return ErrorCode::none;
+    }
     if (partition->directory_of(broker.id) == directory) return ErrorCode::none;
     if (awaits_leader(image_, *partition, broker.id)) return ErrorCode::leader_not_available;
     const metadata::Partition moved = with_directory(*partition, broker.id, directory);

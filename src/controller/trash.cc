@@ -13,6 +13,8 @@
 #include <utility>
 
 #include "base/coordinator_topics.h"
+#include "base/numbers.h"
+#include "base/settings/topic.h"
 #include "base/uuid.h"
 #include "controller/placement.h"
 #include "controller/refusal.h"
@@ -20,6 +22,7 @@
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
 #include "metadata/trash.h"
+#include "metadata/undelete.h"
 
 namespace ottla::controller {
 namespace {
@@ -63,8 +66,13 @@ void replace_entry(const MetadataImage& image,
 
 /// What stays in the entry of an undeleted topic while that exists.
 ConfigValues live_entry(const MetadataImage& image, const Uuid& id) {
-    const auto epoch = TrashEntry(image, id).number(metadata::kTrashRestored);
-    return epoch && image.topic(id) ? marker(metadata::kTrashRestored, *epoch) : ConfigValues();
+    const TrashEntry entry(image, id);
+    if (!entry.number(metadata::kTrashRestored) || !image.topic(id)) return {};
+    ConfigValues values = entry.values();
+    std::erase_if(values, [](const auto& one) {
+        return one.first != metadata::kTrashRestored && one.first != metadata::kTrashUnverified;
+    });
+    return values;
 }
 
 struct PartitionCopies {
@@ -143,6 +151,12 @@ NewPartition place_on_copies(const MetadataImage& image,
         if (best.empty() ? placed.isr.empty() && is_active(image, broker) : best.contains(broker))
             placed.isr.push_back(broker);
     }
+    // A shorter copy from the old ISR lacks only records that were never committed.
+    for (const Copy& copy : partition.copies) {
+        const BrokerId broker{copy.broker_id};
+        if (copy.is_complete && std::ranges::count(partition.before.complete, broker) != 0)
+            add(placed.isr, broker);
+    }
     return placed;
 }
 
@@ -176,6 +190,35 @@ Result<std::vector<protocol::PartitionRecord>> partition_records(
         records.push_back(std::move(record));
     }
     return records;
+}
+
+/// Where the ISR is too small to commit, the brokers of the old ISR and ELR whose copies were not
+/// reported become eligible. Returns those brokers.
+std::set<int32_t> add_unverified_copies(const Controller& controller,
+                                        const ConfigValues& config,
+                                        std::span<const PartitionCopies> partitions,
+                                        std::span<protocol::PartitionRecord> records) {
+    const MetadataImage& image = controller.image();
+    std::set<int32_t> unverified;
+    if (!image.keeps_eligible_replicas() ||
+        metadata::first_node_below(image, metadata::kUnverifiedCopiesLevel) != kNoBroker)
+        return unverified;
+    int32_t min_isr = controller.view().min_insync_replicas;
+    if (const auto own = topic_override(config, topic_setting::kMinInsyncReplicas))
+        min_isr = whole_number<int32_t>(*own).value_or(1);
+    for (size_t i = 0; i < records.size(); ++i) {
+        protocol::PartitionRecord& record = records[i];
+        if (std::ssize(record.isr) >= min_isr) continue;
+        std::vector<int32_t> eligible;
+        for (const BrokerId broker : partitions[i].before.complete) {
+            if (image.broker(broker) != nullptr &&
+                std::ranges::count(partitions[i].copies, broker.value(), &Copy::broker_id) == 0)
+                eligible.push_back(broker.value());
+        }
+        unverified.insert(eligible.begin(), eligible.end());
+        if (!eligible.empty()) record.eligible_leader_replicas = std::move(eligible);
+    }
+    return unverified;
 }
 
 /// The request for the topic's name and settings, which are checked like those of any new topic.
@@ -229,7 +272,13 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
     const MetadataImage& image = controller.image();
     const Uuid& id = wanted.ottla_undelete_id;
     TRY_STATUS(check_undelete(image, wanted));
-    TRY(const auto partitions, sort_copies(image, wanted));
+    TRY(auto partitions, sort_copies(image, wanted));
+    if (controller.view().faults.planted("undelete-worst-copy")) {
+        for (PartitionCopies& one : partitions) {
+            std::ranges::reverse(one.copies);
+            for (Copy& copy : one.copies) copy.is_complete = true;
+        }
+    }
     if (partitions.empty()) return fail(ErrorCode::invalid_request, "The topic has no partitions.");
     std::vector<int64_t> ends;
     std::vector<int32_t> incomplete;
@@ -244,7 +293,7 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
                                 "partition(s), first of partition {}.",
                                 incomplete.size(), partitions.size(), incomplete.front()));
     }
-    TRY(const auto records, partition_records(image, id, partitions));
+    TRY(auto records, partition_records(image, id, partitions));
     auto decision = controller.create_topics(
         plain_request(TrashEntry(image, id), wanted, records.front().leader), std::span(&id, 1));
     auto& result = decision.response.topics.front();
@@ -258,9 +307,15 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
     CHECK(std::holds_alternative<protocol::PartitionRecord>(decision.records.back()),
           "the placeholder partition comes last");
     decision.records.pop_back();
+    ConfigValues entry = marker(metadata::kTrashRestored, records.front().leader_epoch);
+    // With an accepted loss, a broker without a copy may have to lead.
+    const std::set<int32_t> unverified =
+        incomplete.empty() ? add_unverified_copies(controller, after, partitions, records)
+                           : std::set<int32_t>();
+    if (!unverified.empty())
+        entry.emplace(metadata::kTrashUnverified, fmt::to_string(fmt::join(unverified, ",")));
     decision.records.insert(decision.records.end(), records.begin(), records.end());
-    replace_entry(image, id, marker(metadata::kTrashRestored, records.front().leader_epoch),
-                  decision.records);
+    replace_entry(image, id, entry, decision.records);
     result.num_partitions = static_cast<int32_t>(records.size());
     result.replication_factor = static_cast<int16_t>(records.front().replicas.size());
     result.ottla_end_offsets = std::move(ends);

@@ -79,6 +79,7 @@ ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group ac
     move-drops-request overtake-queued-batch)
 ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
 ottla_finds_bugs(quorum-registry append-schema-unfenced confirm-schema-early read-stale-schemas)
+ottla_finds_bugs(quorum-trash undelete-worst-copy)
 ottla_finds_bugs(quorum-expiry ignore-purges)
 ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload serve-unchecked-object
     ignore-later-remote-aborts)

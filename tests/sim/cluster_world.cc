@@ -218,7 +218,9 @@ void ClusterWorld::take_metadata(const BatchView& batch) {
         if (!read) continue;
         all.push_back(read->record);
         const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
-        if (partition != nullptr && partition->isr.size() == 1) note_lone_replica(*partition);
+        if (partition != nullptr && partition->isr.size() == 1 &&
+            !partition->eligible_leader_replicas)
+            note_lone_replica(*partition);
         // The remote segments of a deleted topic are checked until it leaves the trash.
         if (const auto* const config = std::get_if<protocol::ConfigRecord>(&read->record);
             config != nullptr &&

@@ -129,6 +129,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"keep-verified-range", {"storage", "points"}, {"read no whole batches"}},
     // A flush that began before a truncation still lands.
     {"late-flush-undoes-truncation", {"storage", "points"}, {kFileCorrupt}},
+    // A broker that an undelete has made eligible leads with an empty log, if its trash has lost the copy.
+    {"lead-without-kept-log", {}, {}},
     // A read_committed reader's list of aborted transactions is made some time after its records.
     {"list-aborted-later", {"storage", "points"}, {"says the index"}},
     // A mirror ignores the source's list of aborted transactions.
@@ -213,6 +215,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"trust-torn-direct-write", {"storage", "points"}, {kFileCorrupt}},
     // Unclean elections are enabled (kWrongSettings in bugs.h).
     {"unclean-elections", {"quorum"}, {kCommittedRecordLost}},
+    // An undelete takes every copy for complete, and the shortest for the best.
+    {"undelete-worst-copy", {"quorum-trash"}, {"(invariant 3)"}},
     // A vote is answered before `quorum-state` has it.
     {"vote-before-durable", {"quorum"}, {"would make it forget"}},
     // A voter votes for a candidate whose metadata log has less than its own.

@@ -7,7 +7,7 @@
 #include "config/http_listeners.h"
 #include "metadata/extensions.h"
 #include "metadata/features.h"
-#include "metadata/mirrors.h"
+#include "metadata/undelete.h"
 #include "node/directories/log_directories.h"
 
 namespace ottla::node {
@@ -28,7 +28,7 @@ void add_feature_ranges(Request& request, const metadata::MetadataImage& image) 
         const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
         request.features.push_back({name, range.min, most});
     }
-    request.features.push_back({std::string(metadata::kOttlaVersion), 0, metadata::kMirrorLevel});
+    request.features.push_back({std::string(metadata::kOttlaVersion), 0, metadata::kUnverifiedCopiesLevel});
 }
 
 }  // namespace

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/interval.h"
 #include "base/settings/requests.h"
+#include "metadata/undelete.h"
 
 namespace ottla::node {
 
@@ -75,6 +77,27 @@ void ControllerRequests::assign_misplaced() {
     if (broker_epoch().value() < 0) return;
     std::vector<broker::AssignedLog> logs = node_.partitions.placement().take_misplaced();
     if (!logs.empty()) node_.lifecycle.runtime().spawn(assign_in_background(std::move(logs)));
+    if (!node_.partitions.withdrawing().empty() && !std::exchange(is_withdrawing_, true))
+        node_.lifecycle.runtime().spawn(withdraw_in_background());
+}
+
+/// The metadata that shows a withdrawal ends it, so the responses do not matter.
+Task<> ControllerRequests::withdraw_in_background() {
+    constexpr size_t kMaxPartitions = 2000;
+    constexpr Duration kBackoff = std::chrono::milliseconds(200);
+    const Gate::Pass pass = node_.lifecycle.background().enter();
+    while (pass && !node_.lifecycle.is_stopping() && !node_.partitions.withdrawing().empty()) {
+        protocol::AssignReplicasToDirsRequest request;
+        request.broker_id = node_.config.id.value();
+        request.broker_epoch = broker_epoch().value();
+        auto& absent = request.directories.emplace_back();
+        absent.id = metadata::kAbsentDirectory;
+        for (const auto& key : node_.partitions.withdrawing() | std::views::take(kMaxPartitions))
+            absent.topics.push_back({key.topic_id, {{key.index.value()}}});
+        (void)co_await node_.quorum.request(std::move(request), kAttemptTimeout);
+        if (!node_.lifecycle.is_stopping()) co_await node_.lifecycle.sleep_for(kBackoff);
+    }
+    is_withdrawing_ = false;
 }
 
 Task<> ControllerRequests::assign_in_background(std::vector<broker::AssignedLog> logs) {

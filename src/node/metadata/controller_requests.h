@@ -24,7 +24,7 @@ public:
 
     explicit ControllerRequests(const Parts& node) : node_(node) {}
 
-    /// Reports the logs that lie in another directory than the metadata says.
+    /// Reports the logs that lie in another directory than the metadata says, or that are absent.
     void assign_misplaced();
 
     Task<Result<Buffer>> ask(controller::ControllerAsk request) override;
@@ -45,8 +45,10 @@ public:
 
 private:
     Task<> assign_in_background(std::vector<broker::AssignedLog> logs);
+    Task<> withdraw_in_background();
 
     const Parts node_;
+    bool is_withdrawing_ = false;
 };
 
 }  // namespace ottla::node

@@ -115,6 +115,7 @@ Task<> MetadataApplier::run(std::move_only_function<void()> on_applied) {
     while (pass && !lifecycle_.is_stopping()) {
         if (!to_recreate_.empty()) {
             co_await partitions_.recreate(std::exchange(to_recreate_, {}));
+            if (!partitions_.withdrawing().empty()) on_applied();
             continue;
         }
         if (published_.empty()) {

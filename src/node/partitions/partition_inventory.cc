@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "metadata/trash.h"
 #include "node/partitions/tiered_topics.h"
@@ -98,8 +99,14 @@ void PartitionInventory::take_copies(FileWork& work) {
 
 bool PartitionInventory::report_missing(const metadata::MetadataImage& image,
                                         const std::vector<storage::FoundLog>& absent) const {
+    // An undelete may have given a log another name than the one that a catalogue still lists.
+    std::set<broker::PartitionKey> renamed;
+    if (!absent.empty()) {
+        for (const auto& [name, log] : unclaimed_) renamed.insert({log.topic_id, name.partition});
+    }
     bool any = false;
     for (const storage::FoundLog& log : absent) {
+        if (renamed.contains({log.topic_id, log.name.partition})) continue;
         const metadata::Partition* const partition =
             partition_in(image, {log.topic_id, log.name.partition});
         if (partition == nullptr || unclaimed_.contains(log.name)) continue;

@@ -15,6 +15,7 @@
 #include "metadata/changes.h"
 #include "metadata/min_isr.h"
 #include "metadata/trash.h"
+#include "metadata/undelete.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/workers.h"
@@ -273,6 +274,7 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
                                     Plan& plan,
                                     std::optional<storage::KeptLog> keep_as) {
     const broker::PartitionKey key{topic.id, index};
+    withdrawing_.erase(key);
     if (!placement_.remove(key)) return;
     trash_.release(key);
     RoleChange role;
@@ -330,15 +332,22 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
         const auto epoch = metadata::TrashEntry(image, topic.id).number(metadata::kTrashRestored);
         role.undelete_epoch = LeaderEpoch{static_cast<int32_t>(epoch.value_or(-1))};
     }
+    // Its copy could not be restored, and may be replaced now that nothing counts on it.
+    if (withdrawing_.contains(role.key) &&
+        !metadata::must_withdraw({image, topic.id}, *partition, facts_.id)) {
+        plan_removal(topic, index,
+                     {ErrorCode::not_leader_or_follower, "this replica is being replicated again"},
+                     plan);
+    }
     if (!placement_.is_hosted(role.key)) {
-        plan_log(image, *partition, role, plan);
+        if (!plan_log(image, *partition, role, plan)) return;
     } else if (image_) {
         placement_.note_unassigned(*image_, *partition, role.key);
     }
     plan.roles[broker::owner_of(role.key, facts_.shard_count)].push_back(std::move(role));
 }
 
-void PartitionManager::plan_log(const metadata::MetadataImage& image,
+bool PartitionManager::plan_log(const metadata::MetadataImage& image,
                                 const metadata::Partition& partition,
                                 RoleChange& role,
                                 Plan& plan) {
@@ -347,24 +356,32 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.name = role.name;
     inventory_.claim_log(files);
     files.undelete_epoch = role.undelete_epoch;
-    files.is_in_sync = partition.in_isr(facts_.id);
+    files.is_in_sync = partition.in_isr(facts_.id) || std::ranges::count(partition.eligible, facts_.id) != 0;
     files.restores = !files.found && trash_.claim(files.key);
     if (auto kept_in = trash_.directory_of(files.key, partition.directory_of(facts_.id)))
         placement_.prefer(files.key, *std::move(kept_in));
-    if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return;
+    if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return true;
+    if (!files.found && !files.restores && role.undelete_epoch != kNoLeaderEpoch &&
+        !facts_.faults.planted("lead-without-kept-log") &&
+        metadata::must_withdraw({image, role.key.topic_id}, partition, facts_.id)) {
+        withdrawing_.insert(role.key);
+        return false;
+    }
+    withdrawing_.erase(role.key);
     files.log_dir = placement_.place(image, partition, files);
     role.is_tiered = facts_.object_stores.empty() && is_tiered(image, role.name.topic);
     role.is_offline = role.must_report_offline = placement_.has_failed_at_startup(files.log_dir);
-    if (role.is_tiered || role.is_offline) return;
+    if (role.is_tiered || role.is_offline) return true;
     inventory_.take_copies(files);
     placement_.note_misplaced(partition, files);
     const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name) &&
                          !blocked_.contains({files.log_dir, files.name});
     if (is_free && !files.found && !files.restores && files.copies.empty()) {
         role.new_log_in = files.log_dir;
-        return;
+        return true;
     }
     plan.openings[broker::owner_of(files.key, facts_.shard_count)].push_back(std::move(files));
+    return true;
 }
 
 Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
@@ -453,6 +470,13 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     for (FileWork& work : works) {
         if (slice.is_over()) co_await slice.yield();
         if (work.is_blocked) blocked_.emplace(work.log_dir, work.name);
+        if (work.restores && work.kept && !work.lacks_space && image_ &&
+            placement_.is_hosted(work.key)) {
+            const metadata::Partition* const partition = partition_in(*image_, work.key);
+            if (partition != nullptr &&
+                metadata::must_withdraw({*image_, work.key.topic_id}, *partition, facts_.id))
+                withdrawing_.insert(work.key);
+        }
         trash_.on_end(work);
     }
     std::erase_if(works, [](const FileWork& work) { return !work.lacks_space; });

@@ -66,6 +66,8 @@ public:
     [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const {
         return placement_.is_unplaced(*image_, key);
     }
+    /// The replicas that get no log until they have left the ISR and the ELR (metadata/undelete.h).
+    [[nodiscard]] const std::set<broker::PartitionKey>& withdrawing() const { return withdrawing_; }
 
 private:
     using FilesByShard = std::map<ShardIndex, std::vector<FileWork>>;
@@ -107,8 +109,8 @@ private:
                         const metadata::Topic& topic,
                         PartitionIndex index,
                         Plan& plan);
-    /// One that is new here: where its log is, or will be.
-    void plan_log(const metadata::MetadataImage& image,
+    /// One that is new here: where its log is, or will be. False: it has to withdraw first.
+    bool plan_log(const metadata::MetadataImage& image,
                   const metadata::Partition& partition,
                   RoleChange& role,
                   Plan& plan);
@@ -137,6 +139,7 @@ private:
     Trash trash_;
     /// The directories and names of logs that could not be removed.
     std::set<std::pair<std::string, TopicPartition>> blocked_;
+    std::set<broker::PartitionKey> withdrawing_;
     bool is_closing_ = false;
     Event turn_ended_;
     Gate behind_;

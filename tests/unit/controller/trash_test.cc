@@ -83,12 +83,13 @@ TEST_F(TrashTest, ADeletionThatWasCutOffLeavesNoEntry) {
     EXPECT_EQ(entries_at(0), 0);
 }
 
-TEST_F(TrashTest, OnlyTheLongestCopiesAreInSync) {
+TEST_F(TrashTest, TheLongestCopyLeadsAndAllOfTheOldIsrAreInSync) {
     const metadata::MetadataImage before = controller.image();
     apply(deletion("t"));
     ASSERT_EQ(undelete({{1, 4}, {2, 5}, {3, 5}}), ErrorCode::none);
     EXPECT_EQ(partition("u", 0).replicas.size(), 3);
-    EXPECT_EQ(partition("u", 0).isr, (std::vector{BrokerId{2}, BrokerId{3}}));
+    EXPECT_EQ(partition("u", 0).isr, (std::vector{BrokerId{2}, BrokerId{3}, BrokerId{1}}));
+    EXPECT_EQ(partition("u", 0).leader, BrokerId{2});
     EXPECT_EQ(controller.image().config(metadata::ResourceType::topic, "u"),
               before.config(metadata::ResourceType::topic, "t"));
     EXPECT_EQ(undelete({{1, 4}}), ErrorCode::topic_already_exists);
@@ -103,6 +104,15 @@ TEST_F(TrashTest, ACopyFromOutsideTheIsrNeedsAcceptedLoss) {
     EXPECT_EQ(undelete({{3, 9}}), ErrorCode::eligible_leaders_not_available);
     ASSERT_EQ(undelete({{3, 9}}, true), ErrorCode::none);
     EXPECT_EQ(partition("u", 0).leader, BrokerId{3});
+}
+
+TEST_F(TrashTest, ACopyFromOutsideTheIsrIsNeitherInSyncNorEligible) {
+    apply({protocol::PartitionChangeRecord{
+        .partition_id = 0, .topic_id = topic_id, .isr = {{1, 2}}}});
+    apply(deletion("t"));
+    ASSERT_EQ(undelete({{1, 5}, {3, 4}}), ErrorCode::none);
+    EXPECT_EQ(partition("u", 0).isr, std::vector{BrokerId{1}});
+    EXPECT_TRUE(partition("u", 0).eligible.empty()) << "broker 2 is too old to withdraw";
 }
 
 TEST_F(TrashTest, BeyondItsBoundTheOldestTopicsLeave) {
