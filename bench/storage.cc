@@ -142,12 +142,11 @@ Task<Status> paced_loop(Store& store, benchmark::State& state) {
     co_return Status{};
 }
 
-/// None, buffered, direct; of each there is memory for everything.
+/// Without flushes and with them; for each there is memory for everything.
 storage::StorageSettings flushing(int64_t how) {
     storage::StorageSettings settings;
     settings.chunk_budget_bytes = 2048UZ << 20U;
     settings.journal_limit_bytes = 4096ULL << 20U;
-    settings.direct_flush = how == 2;
     if (how == 0) settings.flush_delay = std::chrono::hours(1);
     if (how == 0) settings.checkpoint_interval = std::chrono::hours(1);
     return settings;
@@ -214,11 +213,11 @@ void journal_group(benchmark::State& state) { on_disk(state, journal_loop); }
 BENCHMARK(journal_group)->Arg(1024)->Arg(16 * 1024)->Arg(256 * 1024)->UseRealTime();
 
 void journal_beside(benchmark::State& state) {
-    constexpr std::array kNames = {"no flusher", "buffered flushes", "direct flushes"};
+    constexpr std::array kNames = {"no flusher", "flushes"};
     state.SetLabel(kNames[static_cast<size_t>(state.range(0))]);
     on_disk(state, paced_loop, flushing(state.range(0)));
 }
-BENCHMARK(journal_beside)->DenseRange(0, 2)->Iterations(3000)->UseRealTime();
+BENCHMARK(journal_beside)->DenseRange(0, 1)->Iterations(3000)->UseRealTime();
 
 void fetch_assembly(benchmark::State& state) { on_disk(state, fetch_loop); }
 BENCHMARK(fetch_assembly)->Arg(16 * 1024)->Arg(1024 * 1024);

@@ -13,20 +13,20 @@
 //     any subset survives, applied in their order. So: a new file needs its own sync AND its directory's sync; a rename
 //     is atomic (old or new, never both gone) but not durable before sync_directory.
 //  4. `sync` makes durable what *completed before sync began*, data and size. A write that runs beside
-//     a sync is not covered by it. `sync_all(directory)` is the same for every file and directory of
-//     that file system, whether open, closed or unlinked since; it reports no write error of another file.
+//     a sync is not covered by it. `sync_all(directory)` is the same for every file and directory below
+//     that one, whether open or closed; it need not report the write error of any file.
 //     `check` asks one file for it, once a sync_all that began after its last write has completed: did all
 //     that was written there since it was opened, or checked or synced last, arrive? It makes nothing durable
 //     and costs next to nothing, where a sync that finds nothing to do still has the disk empty its cache.
 //     A write with WriteMode::syncs_only_itself makes its own bytes and the size durable, and perhaps no others.
-//  5. A failed sync or check: the dirty data it would have covered is gone (reads may still show it until the power cut) and the
-//     NEXT SYNC SUCCEEDS although the data is lost. So nothing in doubt may be acknowledged after one.
+//  5. A failed sync or check: the dirty data it would have covered is gone and the NEXT SYNC SUCCEEDS although the data
+//     is lost. So nothing in doubt may be acknowledged after one. The data may be gone at any time after its write, long
+//     before the sync says so. Reads show lost data until its pages are evicted, also those of the next process.
 //  6. A write may fail with no_space or io_error, having written any prefix. `allocate` reserves blocks
 //     and reads as zeros; a write inside allocated space does not fail with no_space. Where the file system
 //     cannot reserve, it fails with invalid_argument, except for a journal file, which is filled with zeros.
 //  7. Direct files (OpenOptions::direct): position, length and memory of reads and writes are multiples
-//     of `kDirectAlignment`; anything else fails with invalid_argument. A staged write takes its bytes
-//     from anywhere in memory; position and length stay whole blocks. Direct and buffered operations on one
+//     of `kDirectAlignment`; anything else fails with invalid_argument. Direct and buffered operations on one
 //     file see each other's completed writes. A file system without O_DIRECT opens the file buffered;
 //     File::is_direct tells. A file also becomes buffered when the kernel refuses that alignment.
 //  8. Storage may corrupt: bit flips and misdirected writes happen; only checksums find them.
@@ -81,16 +81,22 @@ struct OpenOptions {
 class File;
 class FileSystem;
 
+/// How a read of a buffered file uses the page cache.
+enum class CacheUse : uint8_t {
+    existing,  ///< Cached bytes are used. A large read of other bytes leaves the cache as it is.
+    fill,      ///< Others will read these bytes too, so they are brought into the cache.
+    none,      ///< The bytes come from the disk even if they are cached.
+};
+
 /// What else a read is for: done once all its bytes came, by the thread that read them, while they are in the
 /// cache of its core. It touches only these bytes and itself, and is looked at when the read is done.
 class ReadWork {
 public:
     virtual ~ReadWork() = default;
-    virtual void run(std::span<const std::byte> bytes) noexcept = 0;
+    virtual void run(std::span<const std::byte> /*bytes*/) noexcept {}
 
-    /// In: others will read these bytes too, so they should stay in the page cache.
-    bool fills_cache = false;
-    /// Out: the read was large and went to the disk. Without `fills_cache` it bypassed the page cache.
+    CacheUse cache_use = CacheUse::existing;
+    /// Out: the read was large, and the page cache lacked some of its bytes.
     bool came_from_disk = false;
 };
 
@@ -110,7 +116,6 @@ public:
         : kind(Kind::truncate), position(0), length(size), cuts_mapped(true), file_(file) {}
     struct WriteMode {
         bool then_sync = false;
-        bool staged = false;
         /// With then_sync: other writes to the file need not become durable. This is one request
         /// to the kernel instead of two.
         bool syncs_only_itself = false;
@@ -121,7 +126,6 @@ public:
           length(what.size()),
           bytes(std::move(what)),
           then_sync(mode.then_sync),
-          staged(mode.staged),
           syncs_only_itself(mode.syncs_only_itself),
           file_(file) {}
     void start();
@@ -139,7 +143,6 @@ public:
     const std::shared_ptr<ReadWork> work;  ///< read: may be none
     Chain bytes;                ///< write
     const bool then_sync = false;  ///< write: and a sync that begins once the write completed
-    const bool staged = false;     ///< write: `bytes` are not aligned in memory
     const bool syncs_only_itself = false;
     const bool cuts_mapped = false;  ///< truncate: File::truncate_mapped
     size_t transferred = 0;
@@ -180,11 +183,6 @@ public:
     FileOp write(uint64_t position, Chain bytes, FileOp::WriteMode mode) {
         return {*this, position, std::move(bytes), mode};
     }
-    /// A write to a direct file from anywhere in memory. Pieces whose address equals their file position
-    /// modulo kDirectAlignment are written from where they are; the others are copied first.
-    FileOp write_staged(uint64_t position, Chain bytes) {
-        return {*this, position, std::move(bytes), FileOp::WriteMode{.staged = true}};
-    }
     /// A write and, once it completed, a sync of the file, in one trip to the I/O thread. Fails as either
     /// of them does (contract 5 if it was the sync); nothing tells that the write alone is done.
     FileOp write_and_sync(uint64_t position, Chain bytes) {
@@ -219,6 +217,8 @@ struct DirectoryEntry {
 struct DiskSpace {
     uint64_t free = 0;  ///< bytes that an ordinary writer can still use
     uint64_t size = 0;  ///< bytes there are in all; 0 if the file system does not say
+    /// False: sync_all has to visit every file, so it is cheaper to sync the dirty ones.
+    bool syncs_all_at_once = true;
 };
 
 /// An exclusive hold on a lock file, as Java's FileChannel.lock takes it (fcntl F_SETLK); ends with it.
@@ -302,7 +302,7 @@ public:
     Task<Status> unlink(std::string path);
     /// Makes creates, renames and unlinks directly in `path` durable.
     Task<Status> sync_directory(std::string path);
-    /// Everything on the file system that holds `path` (syncfs).
+    /// Everything below `path`, with one syncfs where the file system is known to honour that.
     Task<Status> sync_all(std::string path);
     /// Of the file system that holds `path`.
     Task<Result<DiskSpace>> space(std::string path);

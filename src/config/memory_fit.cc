@@ -6,6 +6,7 @@
 #include "base/settings/process.h"
 #include "base/settings/remote_storage.h"
 #include "base/settings/share_delivery.h"
+#include "config/descriptors.h"
 #include "config/http_listeners.h"
 
 namespace ottla::broker {
@@ -28,7 +29,8 @@ std::vector<MemoryPart> memory_parts(const MemoryPlan& plan,
     const bool has_rest = has_listener(settings, kRestListener);
     const bool is_tiered = settings.flag(setting::kRemoteLogStorageSystemEnable);
     std::vector<MemoryPart> parts = {
-        {"recent records", plan.max_tail_bytes},
+        {"recent records",
+         std::min(plan.max_tail_bytes, plan.hot_tail_bytes * log_directory_count(settings))},
         {"requests", static_cast<uint64_t>(plan.request_bytes)},
         {"connections and responses", plan.client_bytes + plan.slow_client_bytes},
         {"decompression", plan.decompressed_bytes},

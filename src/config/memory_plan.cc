@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint64_t kMebibyte = uint64_t{1} << 20U;
 constexpr uint64_t kMostTail = 32 * kMebibyte;
-constexpr uint64_t kMaxGrownTail = 1024 * kMebibyte;
+constexpr uint64_t kMaxAllTails = 1024 * kMebibyte;
 constexpr uint64_t kMaxReadAhead = 32 * kMebibyte;
 constexpr uint64_t kMaxRemote = 256 * kMebibyte;
 constexpr uint64_t kMostRequests = 64 * kMebibyte;
@@ -48,7 +48,7 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     };
     MemoryPlan plan;
     plan.hot_tail_bytes = part(kLeastTail, kMostTail);
-    plan.max_tail_bytes = part(kLeastTail, unknown ? kMostTail : kMaxGrownTail);
+    plan.max_tail_bytes = part(kLeastTail, unknown ? kMostTail : kMaxAllTails);
     plan.read_ahead_bytes = std::min(share / 4, kMaxReadAhead);
     plan.remote_bytes = std::clamp(share / 2, 2 * kMebibyte, kMaxRemote);
     plan.http_bytes = std::clamp(share / 2, 2 * kMebibyte, kMostClients);

@@ -9,7 +9,7 @@
 //   read cache for consumers that read from the disk                        1/16
 //   remote     downloads and their indexes, with tiered storage             1/8
 //   HTTP       bodies of requests and responses, for each such listener     1/8
-//   the rest   staging of the I/O threads, receive blocks, the cleaner's map while it cleans
+//   the rest   receive blocks, the cleaner's map while it cleans
 // A compressed batch is checked in as much memory as a shard's part of the requests, a few KiB of it can
 // claim any. What one read of a connection takes is counted only afterwards, so it is small where memory is.
 //
@@ -27,7 +27,7 @@ namespace ottla::broker {
 
 struct MemoryPlan {
     size_t hot_tail_bytes = 0;
-    /// What the hot tail grows to for consumers.
+    /// Each log directory has a hot tail. Together they take at most this.
     size_t max_tail_bytes = 0;
     size_t read_ahead_bytes = 0;
     size_t remote_bytes = 0;
@@ -55,7 +55,7 @@ struct MemoryPlan {
     size_t max_decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.
     size_t receive_bytes = 0;
-    /// The budget is under 512 MiB, so the hot tail cannot grow much.
+    /// The budget is under 512 MiB.
     bool is_low = false;
     /// Large blocks go back to the system when they are done with. The heap, which is quicker, keeps what it cannot
     /// put together again: half of a group of 64 MiB, once a crowd of clients had been there.

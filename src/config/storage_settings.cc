@@ -53,9 +53,9 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     if (facts.memory.uses_huge_pages) storage.chunk_bytes = kHugePageBytes;
     // A shard has the following once for each log directory.
     const size_t directories = log_directory_count(settings);
-    storage.max_tail_bytes =
-        std::max(facts.memory.max_tail_bytes / directories, 2 * storage.chunk_bytes);
-    storage.chunk_budget_bytes = std::min(facts.memory.hot_tail_bytes, storage.max_tail_bytes);
+    storage.chunk_budget_bytes =
+        std::min(facts.memory.hot_tail_bytes,
+                 std::max(facts.memory.max_tail_bytes / directories, 2 * storage.chunk_bytes));
     storage.read_ahead_bytes = facts.memory.read_ahead_bytes / directories;
     storage.cold_read_bytes = facts.memory.client_bytes / 2 / directories;
     const int64_t direct_min = settings.number(setting::kOttlaDirectWriteMinBytes);
@@ -72,7 +72,6 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     if (window > 0) storage.commit_window_bytes = static_cast<size_t>(window);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;
     storage.replay_bytes = facts.memory.replay_bytes;
-    storage.direct_flush = true;
     storage.cleaner_map_bytes =
         std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes * facts.shard_count);
     return storage;

@@ -37,7 +37,7 @@ private:
     struct Job final : IoJob {
         explicit Job(BlockingCall& call)
             : IoJob(call.home_), caller(&call), function(std::move(call.function_)) {}
-        void perform(IoScratch&) override { result = function(); }
+        void perform() override { result = function(); }
         void come_home() override {
             if (caller == nullptr) return;
             caller->result_ = std::move(result);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // CommitPriority: spaces the reads from the disk while they delay journal commits, so that a consumer that scans old
-// records gets what the device has to spare (docs/adr/0043). One for each process; every thread may call it. Updates
+// records gets what the device has to spare (docs/adr/0043). One for each device; every thread may call it. Updates
 // that race may be lost, which only delays the adjustment.
 //
 // Invariant: readers are never starved. Reads are at most kMaxSpacing usual commit times apart. Half the write rate is

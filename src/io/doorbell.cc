@@ -9,7 +9,7 @@ class Doorbell::Button::Ring final : public IoJob {
 public:
     Ring(IoHome& shard, std::shared_ptr<Button> button)
         : IoJob(shard), button_(std::move(button)) {}
-    void perform(IoScratch& /*scratch*/) override {}
+    void perform() override {}
     void come_home() override {
         if (button_->bell_ != nullptr) button_->bell_->rung_.notify_all();
     }

@@ -3,17 +3,9 @@
 
 #include <algorithm>
 
-#include "io/block_pool.h"
 #include "io/vector_registers.h"
 
 namespace ottla::io {
-
-std::span<std::byte> IoScratch::memory(bool in_huge_page) {
-    const BlockPool::Shape shape{
-        .block_bytes = kBytes, .alignment = kDirectAlignment, .is_huge = in_huge_page};
-    if (!block_) block_ = BlockPool::create(shape)->take();
-    return {block_->data(), kBytes};
-}
 
 IoHome::~IoHome() {
     while (!finished_.empty()) delete &finished_.pop_front();
@@ -105,8 +97,7 @@ void IoQueue::push(std::unique_ptr<IoJob> job) {
     }
     if (!job) return not_empty_.notify_one();
     if (fallback_ != nullptr) return fallback_->push(std::move(job));
-    IoScratch scratch;
-    job->perform(scratch);
+    job->perform();
     IoHome& home = job->home_;
     home.deliver(*job.release());
 }
@@ -121,7 +112,6 @@ std::unique_ptr<IoJob> IoQueue::take_back(IoJob& job) {
 }
 
 void IoQueue::work() {
-    IoScratch scratch;
     std::unique_lock lock(mutex_);
     while (true) {
         not_empty_.wait(lock, [this] { return !waiting_.empty() || stopping_; });
@@ -131,7 +121,7 @@ void IoQueue::work() {
         ++running_;
         const auto began = last_start_ = std::chrono::steady_clock::now();
         lock.unlock();
-        job.perform(scratch);
+        job.perform();
         // First, so that the job that follows from this one starts no further thread.
         lock.lock();
         job_time_ += (std::chrono::steady_clock::now() - began - job_time_) / 8;
@@ -142,6 +132,11 @@ void IoQueue::work() {
         clear_vector_registers();
         lock.lock();
     }
+}
+
+IoDevice& IoThreads::device(dev_t id) {
+    const std::lock_guard lock(mutex_);
+    return devices_.try_emplace(id, bulk_).first->second;
 }
 
 IoQueue& IoThreads::journal(ShardIndex shard) {

@@ -4,10 +4,10 @@
 //   IoJob      one blocking call: performed on an I/O thread, brought home to the shard that asked
 //   IoQueue    jobs in order and the threads that take them
 //   IoHome     a shard's inbox of finished jobs: one message however many finished
-//   IoThreads  the queues of a process: flushes, bulk (names, syncs), reads (of everything but journals), sends
-//              (large writes to sockets), the metadata log, and for each shard those that commit its journal
-//              groups. All are started as they are needed. The first three have two threads, and more on a device
-//              that keeps those waiting
+//   IoDevice   the queues of one file system: flushes, and reads of everything but journals
+//   IoThreads  the queues of a process: bulk (names, syncs), sends (large writes to sockets), the metadata log, those of
+//              each device, and for each shard those that commit its journal groups. All are started as they are
+//              needed. Bulk, flushes and reads have two threads, and more on a device that keeps those waiting
 //
 // A journal's threads do nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
@@ -15,12 +15,13 @@
 // cancelled, what a thread has taken cannot. On destruction the queues run empty first.
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <condition_variable>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -36,23 +37,11 @@ namespace ottla::io {
 class IoHome;
 class IoQueue;
 
-/// Aligned memory of one I/O thread, for what lies anywhere: made when first wanted, then kept, so
-/// that it stays in the cache of the core. All staging memory of a process is this, once for each of
-/// the flush threads: it grows neither with logs nor with shards.
-class IoScratch {
-public:
-    static constexpr size_t kBytes = size_t{1} << 20U;
-    std::span<std::byte> memory(bool in_huge_page);
-
-private:
-    BlockRef block_;
-};
-
 class IoJob : public Link {
 public:
     explicit IoJob(IoHome& home) : home_(home) {}
     virtual ~IoJob() = default;
-    virtual void perform(IoScratch& scratch) = 0;  ///< On an I/O thread.
+    virtual void perform() = 0;  ///< On an I/O thread.
     virtual void come_home() = 0;  ///< On the shard, once; the job is deleted after it.
 
 private:
@@ -124,35 +113,42 @@ private:
     std::vector<Thread> threads_;
 };
 
+/// What waits for one device, or for the commits on it, holds up no other device.
+struct IoDevice {
+    explicit IoDevice(IoQueue& fallback)
+        : flushes("ottla-flushes", ThreadKind::bulk, 0, 2, &fallback),
+          reads("ottla-reads", ThreadKind::bulk, 0, 2, &fallback) {
+        flushes.deepen_to(8);
+        reads.deepen_to(16);
+    }
+
+    CommitPriority priority;
+    IoQueue flushes;
+    IoQueue reads;
+};
+
 class IoThreads {
 public:
     IoThreads()
         : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2, nullptr, ThreadPriority::essential),
-          flushes_("ottla-flushes", ThreadKind::bulk, 0, 2, &bulk_),
-          reads_("ottla-reads", ThreadKind::bulk, 0, 2, &bulk_),
           sends_("ottla-sends", ThreadKind::bulk, 0, 2),
           metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_, ThreadPriority::essential) {
         bulk_.deepen_to(32);
-        flushes_.deepen_to(8);
-        reads_.deepen_to(16);
     }
     IoQueue& bulk() { return bulk_; }
-    IoQueue& flushes() { return flushes_; }
-    IoQueue& reads() { return reads_; }
     IoQueue& sends() { return sends_; }
     IoQueue& metadata() { return metadata_; }
     /// For the journals of `shard` and the segment writes of their groups.
     IoQueue& journal(ShardIndex shard);
-    CommitPriority& priority() { return priority_; }
+    /// Of the files with this st_dev.
+    IoDevice& device(dev_t id);
 
 private:
-    CommitPriority priority_;
     IoQueue bulk_;
-    IoQueue flushes_;
-    IoQueue reads_;
     IoQueue sends_;
     IoQueue metadata_;
     std::mutex mutex_;
+    std::map<dev_t, IoDevice> devices_;
     std::map<ShardIndex, std::unique_ptr<IoQueue>> journals_;
 };
 

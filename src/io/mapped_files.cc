@@ -2,11 +2,9 @@
 #include "io/mapped_files.h"
 
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +13,7 @@
 #include <cstring>
 #include <shared_mutex>
 
+#include "io/file_system_traits.h"
 #include "io/posix_error.h"
 #include "ottla/file.h"
 
@@ -60,15 +59,6 @@ private:
     const FileOrigin origin_;
 };
 
-/// Whether a direct write takes pages out of the cache even if a socket refers to them.
-bool can_replace_pages(int descriptor) {
-    struct statfs about{};
-    if (::fstatfs(descriptor, &about) != 0) return false;
-    const auto type = static_cast<uint32_t>(about.f_type);
-    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
-           type == OVERLAYFS_SUPER_MAGIC;
-}
-
 /// Writes the block around `position` again, with the same bytes, through `direct`. Returns 0 or an errno.
 int rewrite_block(int buffered, int direct, uint64_t position, size_t block_bytes) {
     const BlockRef block = make_block(block_bytes, block_bytes);
@@ -105,7 +95,7 @@ std::optional<Buffer> MappedFiles::map(int descriptor,
     std::shared_ptr<MappedFile> file = find(identity);
     if (!file || file->is_revoked) {
         DescriptorBudget::Charge charge = budget_->try_charge();
-        if (!charge || !can_replace_pages(descriptor)) return std::nullopt;
+        if (!charge || !file_system_traits(descriptor).can_replace_pages) return std::nullopt;
         const int copy = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
         if (copy < 0) return std::nullopt;
         file = std::make_shared<MappedFile>(shared_from_this(), identity,
@@ -129,7 +119,7 @@ int MappedFiles::prepare_truncation(int descriptor, FileIdentity identity, uint6
         file->is_revoked = true;
         const std::unique_lock wait_for_sends(file->sending);
     }
-    if (size == 0 || !can_replace_pages(descriptor)) return 0;
+    if (size == 0 || !file_system_traits(descriptor).can_replace_pages) return 0;
     // The truncation itself must also work on a full disk, and without direct I/O.
     const int error = replace_cached_page(descriptor, size);
     return error == EIO || is_shortage(error) ? error : 0;

@@ -24,7 +24,7 @@ public:
           receiver_(std::move(receiver)),
           name_(std::move(name)),
           result_(std::move(result)) {}
-    void perform(IoScratch& /*scratch*/) override {}
+    void perform() override {}
     void come_home() override { receiver_(name_, result_); }
 
 private:

@@ -18,7 +18,7 @@ struct SocketBuffers {
 struct FileSystemOptions {
     /// Shards submit their synced writes themselves, if the kernel allows it.
     bool uses_io_uring = true;
-    /// Large reads and staged writes get huge pages, which costs memory and saves CPU time.
+    /// Large reads get huge pages, which costs memory and saves CPU time.
     bool uses_huge_pages = false;
     /// See commit_priority.h.
     bool reads_yield_to_commits = true;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/page_cache.h"
 
-#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <optional>
 #include <vector>
+
+#include "io/file_system_traits.h"
 
 namespace ottla::io {
 namespace {
@@ -32,16 +32,6 @@ struct CacheCounts {
 /// Up to 64 KiB on arm64.
 uint64_t page_size() { return static_cast<uint64_t>(::getpagesize()); }
 
-/// Whether the file's pages belong to the file itself. On overlayfs and other stacked file systems
-/// they belong to a file below, so cachestat counts none, while a mapping finds them.
-bool owns_its_pages(int descriptor) {
-    struct statfs about{};
-    if (::fstatfs(descriptor, &about) != 0) return false;
-    const auto type = static_cast<uint32_t>(about.f_type);
-    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
-           type == F2FS_SUPER_MAGIC || type == TMPFS_MAGIC;
-}
-
 /// How many pages of the range are there; nothing where the kernel does not say.
 std::optional<uint64_t> count_pages(int descriptor,
                                     uint64_t begin,
@@ -51,7 +41,7 @@ std::optional<uint64_t> count_pages(int descriptor,
     CacheCounts counts{};
     const bool first = how == CacheQuestion::cachestat_or_mincore;
     if (first && ::syscall(kCachestat, descriptor, &range, &counts, 0U) == 0 &&
-        (counts.cached != 0 || owns_its_pages(descriptor))) {
+        (counts.cached != 0 || file_system_traits(descriptor).is_native)) {
         return counts.cached;
     }
     const uint64_t pages = (end - begin) / page_size();

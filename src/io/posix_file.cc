@@ -12,7 +12,6 @@
 #include <cstring>
 #include <thread>
 
-#include "io/block_alignment.h"
 #include "io/page_cache.h"
 #include "io/posix_error.h"
 #include "io/write_back.h"
@@ -26,14 +25,12 @@ constexpr size_t kZeroChunk = 256 * 1024;
 constexpr size_t kLeastPastCache = 64 * 1024;
 /// What one call copies: it is in the way of whoever wakes up on its core meanwhile.
 constexpr size_t kCopyStep = 256 * 1024;
-/// A flush that has to copy more does so through its thread's own memory. Commits have too many threads for that.
-constexpr size_t kMaxCopiedBytes = 96UZ * 1024;
 
 class CloseJob final : public IoJob {
 public:
     CloseJob(IoHome& home, ChargedDescriptor descriptor)
         : IoJob(home), descriptor_(std::move(descriptor)) {}
-    void perform(IoScratch&) override { descriptor_.close(); }
+    void perform() override { descriptor_.close(); }
     void come_home() override {}
 
 private:
@@ -42,11 +39,6 @@ private:
 
 bool is_multiple(uint64_t value) { return value % kDirectAlignment == 0; }
 off_t to_off(uint64_t position) { return static_cast<off_t>(position); }
-
-std::optional<Chain> without_staging(const FileOp& op) {
-    return op.staged ? align_to_blocks(op.bytes, op.then_sync ? SIZE_MAX : kMaxCopiedBytes)
-                     : op.bytes;
-}
 
 }  // namespace
 
@@ -63,7 +55,6 @@ bool PosixFile::is_aligned(const FileOp& op) const {
     if (op.kind == FileOp::Kind::read) {
         return is_multiple(reinterpret_cast<uintptr_t>(op.into->data()) + op.into_offset);
     }
-    if (op.staged) return true;
     return std::ranges::all_of(op.bytes.pieces(), [](const Buffer& piece) {
         return is_multiple(reinterpret_cast<uintptr_t>(piece.data())) && is_multiple(piece.size());
     });
@@ -92,8 +83,7 @@ void PosixFile::submit(FileOp& op) { start_job(queue_of(op), home_, op, *this); 
 /// A write on its way through the ring. It owns itself.
 class PosixFile::RingWrite final : public WriteRing::Write {
 public:
-    RingWrite(PosixFile& file, FileOp& op, Chain aligned)
-        : file_(file), op_(op), bytes_(std::move(aligned)) {
+    RingWrite(PosixFile& file, FileOp& op) : file_(file), op_(op), bytes_(op.bytes) {
         vectors_.reserve(bytes_.pieces().size());
         for (const Buffer& piece : bytes_.pieces()) {
             vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
@@ -130,10 +120,9 @@ private:
     std::vector<iovec> vectors_;
 };
 
-/// Other descriptors truncate a segment, so its size is looked up each time.
 bool PosixFile::lies_within_file(const FileOp& op) {
     const uint64_t end = op.position + op.length;
-    if (is_journal_ && end <= known_size_) return true;
+    if (end <= known_size_) return true;
     struct statx about{};
     const int flags = AT_EMPTY_PATH | AT_STATX_DONT_SYNC;
     known_size_ = ::statx(descriptor_, "", flags, STATX_SIZE, &about) == 0 ? about.stx_size : 0;
@@ -144,10 +133,9 @@ bool PosixFile::start_on_ring(FileOp& op) {
     const WriteRing* const ring = queues_.ring;
     if (!op.syncs_only_itself || !direct_ || ring == nullptr || !ring->has_capacity()) return false;
     if (!lies_within_file(op)) return false;
-    std::optional<Chain> aligned = without_staging(op);
-    if (!aligned || aligned->empty() || aligned->pieces().size() > kPiecesPerCall) return false;
+    if (op.bytes.empty() || op.bytes.pieces().size() > kPiecesPerCall) return false;
     op.owner_word = 0;
-    new RingWrite(*this, op, *std::move(aligned));
+    new RingWrite(*this, op);
     return true;
 }
 
@@ -160,14 +148,14 @@ void PosixFile::cancel(Op& op) noexcept {
     cancel_job<FileOp, PosixFile>(queue_of(static_cast<FileOp&>(op)), op);
 }
 
-Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
+Status PosixFile::perform(FileOp& op) {
     const bool is_direct_io = direct_ && (op.kind != FileOp::Kind::allocate || is_journal_);
-    Status done = attempt(op, scratch);
+    Status done = attempt(op);
     if (done || !is_direct_io || done.error().code != ErrorCode::invalid_argument) return done;
     // The disk has larger sectors than kDirectAlignment, or takes no direct I/O after all.
     if (::fcntl(descriptor_, F_SETFL, 0) != 0) return done;
     direct_ = false;
-    return attempt(op, scratch);
+    return attempt(op);
 }
 
 Status PosixFile::truncate(const FileOp& op) const {
@@ -181,22 +169,18 @@ Status PosixFile::truncate(const FileOp& op) const {
     return {};
 }
 
-Status PosixFile::attempt(FileOp& op, IoScratch& scratch) {
+Status PosixFile::attempt(FileOp& op) {
     op.transferred = 0;
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
             const auto began = std::chrono::steady_clock::now();
             if (op.syncs_only_itself) queues_.priority.begin_commit(op.length, began);
-            Status written = op.staged && direct_ ? write_direct(op, scratch) : write(op, op.bytes);
+            Status written = write(op);
             if (written && op.then_sync) written = sync();
             if (op.syncs_only_itself)
                 queues_.priority.end_commit(began, std::chrono::steady_clock::now());
-            // Without commits, as during recovery, nobody would wait behind the sync.
-            if (written && !direct_ && !stays_dirty_ && !op.then_sync &&
-                queues_.priority.is_busy(std::chrono::steady_clock::now())) {
-                start_write_back(descriptor_, op.position, op.length);
-            }
+            if (written && !direct_ && !stays_dirty_ && !op.then_sync) return write_back(op);
             return written;
         }
         case FileOp::Kind::allocate: return allocate(op.position, op.length);
@@ -207,81 +191,115 @@ Status PosixFile::attempt(FileOp& op, IoScratch& scratch) {
     return failure("unknown operation on", EINVAL);
 }
 
-Status PosixFile::write_direct(FileOp& op, IoScratch& scratch) const {
-    if (const std::optional<Chain> aligned = without_staging(op)) return write(op, *aligned);
-    return write_staged(op, scratch.memory(queues_.stages_in_huge_pages));
-}
-
-Status PosixFile::sync() const {
-    if (::fdatasync(descriptor_) == 0) return {};
-    // Never tried again: also for want of space it must not look like a write that may be.
-    const Status why = failure("sync", errno);
-    return fail(ErrorCode::io_error, why.error().detail);
-}
-
-/// As final as a sync that failed.
-Status PosixFile::check() const {
-    const int error = write_back_error(descriptor_);
-    if (error == 0) return {};
-    const Status why = failure("write back", error);
-    return fail(ErrorCode::io_error, why.error().detail);
-}
-
-Status PosixFile::read(FileOp& op) const {
-    Status done = read_bytes(op);
-    if (done) op.run_work();
+Status PosixFile::write_back(const FileOp& op) {
+    const auto now = std::chrono::steady_clock::now();
+    // Without commits, as during recovery, nobody would wait behind the sync.
+    if (queues_.priority.is_idle(now)) return {};
+    if (op.length < kPacedWriteBytes) {
+        if (queues_.priority.is_busy(now)) start_write_back(descriptor_, op.position, op.length);
+        return {};
+    }
+    Status done = is_on_overlay_
+                      ? sync()
+                      : written_back("write back",
+                                     wait_for_write_back(descriptor_, op.position, op.length));
+    if (!done) has_lost_writes_ = true;
     return done;
 }
 
-Status PosixFile::read_bytes(FileOp& op) const {
-    const bool may_pass = !direct_ && op.length >= kLeastPastCache && is_aligned(op);
-    const bool is_on_disk = may_pass && is_cached(descriptor_, op.position, op.length) == false;
-    if (is_on_disk && read_uncached(op)) return {};
-    return read_through(descriptor_, direct_ ? ReadSource::disk_direct : ReadSource::cache, op);
+Status PosixFile::written_back(std::string_view doing, int error) const {
+    if (error == 0 && !has_lost_writes_) return {};
+    // Never tried again: also for want of space it must not look like a write that may be.
+    return fail(ErrorCode::io_error, file_error(doing, path_, error == 0 ? EIO : error).detail);
 }
 
-bool PosixFile::read_uncached(FileOp& op) const {
-    const bool fills_cache = op.work && op.work->fills_cache;
-    // By its number: the name may be another file's by now, or nobody's.
-    const std::string path = "/proc/self/fd/" + std::to_string(descriptor_);
-    const int own = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (fills_cache ? 0 : O_DIRECT));
-    if (own < 0) return false;
-    // The kernel's readahead would not yield to commits.
-    if (fills_cache) ::posix_fadvise(own, 0, 0, POSIX_FADV_RANDOM);
-    const Status done = read_through(
-        own, fills_cache ? ReadSource::disk_through_cache : ReadSource::disk_direct, op);
-    ::close(own);
-    if (done && op.work) op.work->came_from_disk = true;
-    // The file system wants another alignment, or the error comes again.
-    if (!done) op.transferred = 0;
-    return done.has_value();
+Status PosixFile::sync() const {
+    return written_back("sync", ::fdatasync(descriptor_) == 0 ? 0 : errno);
 }
 
-Status PosixFile::read_through(int descriptor, ReadSource source, FileOp& op) const {
-    std::byte* into = op.into->data() + op.into_offset;
-    const bool past_cache = source == ReadSource::disk_direct;
-    CommitPriority& priority = queues_.priority;
-    const bool competes = source != ReadSource::cache && !direct_ &&
-                          !priority.is_idle(std::chrono::steady_clock::now());
-    size_t max_step = source == ReadSource::cache ? kCopyStep : op.length;
-    if (competes) max_step = CommitPriority::kStepBytes;
-    while (op.transferred < op.length) {
-        const size_t done = op.transferred;
-        const size_t step = std::min(op.length - done, max_step);
-        if (queues_.reads_yield && competes) priority.wait_to_read(step);
-        const ssize_t count = ::pread(descriptor, into + done, step, to_off(op.position + done));
-        if (count < 0 && errno == EINTR) continue;
-        if (count < 0) return failure("read", errno);
-        op.transferred += static_cast<size_t>(count);
-        if (count == 0) return {};
-        // The end of a file is where direct reads become short; going on there would be misaligned.
-        if (past_cache && !is_multiple(op.transferred)) return {};
-    }
+Status PosixFile::check() const {
+    return written_back("write back", write_back_error(descriptor_));
+}
+
+Status PosixFile::read(FileOp& op) const {
+    TRY(op.transferred, read_bytes(op));
+    op.run_work();
     return {};
 }
 
-Status PosixFile::write(FileOp& op, const Chain& bytes) const {
-    const Chain::Pieces& pieces = bytes.pieces();
+Result<size_t> PosixFile::read_bytes(const FileOp& op) const {
+    const std::span<std::byte> into(op.into->data() + op.into_offset, op.length);
+    if (direct_) return read_through(descriptor_, ReadSource::disk_direct, op.position, into);
+    const CacheUse use = op.work ? op.work->cache_use : CacheUse::existing;
+    if (use == CacheUse::none) return read_disk(op.position, into);
+    const bool may_pass = op.length >= kLeastPastCache && is_aligned(op);
+    if (may_pass && is_cached(descriptor_, op.position, op.length) == false) {
+        if (op.work) op.work->came_from_disk = true;
+        const ReadSource source =
+            use == CacheUse::fill ? ReadSource::disk_through_cache : ReadSource::disk_direct;
+        // If it fails, the file system wants another alignment, or the error comes again.
+        if (Result<size_t> got = read_uncached(source, op.position, into)) return got;
+    }
+    return read_through(descriptor_, ReadSource::cache, op.position, into);
+}
+
+Result<size_t> PosixFile::read_disk(uint64_t position, std::span<std::byte> into) const {
+    const size_t lead = position % kDirectAlignment;
+    const size_t size =
+        (lead + into.size() + kDirectAlignment - 1) / kDirectAlignment * kDirectAlignment;
+    const BlockRef blocks = make_block(size, kDirectAlignment);
+    const Result<size_t> got =
+        read_uncached(ReadSource::disk_direct, position - lead, {blocks->data(), size});
+    if (!got) {
+        // Without direct I/O, the cached copy has to go.
+        ::posix_fadvise(descriptor_, to_off(position - lead), to_off(size), POSIX_FADV_DONTNEED);
+        return read_through(descriptor_, ReadSource::cache, position, into);
+    }
+    const size_t wanted = std::clamp(*got, lead, lead + into.size()) - lead;
+    std::memcpy(into.data(), blocks->data() + lead, wanted);
+    return wanted;
+}
+
+Result<size_t> PosixFile::read_uncached(ReadSource source,
+                                        uint64_t position,
+                                        std::span<std::byte> into) const {
+    const bool fills_cache = source == ReadSource::disk_through_cache;
+    // By its number: the name may be another file's by now, or nobody's.
+    const std::string path = "/proc/self/fd/" + std::to_string(descriptor_);
+    const int own = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (fills_cache ? 0 : O_DIRECT));
+    if (own < 0) return std::unexpected(file_error("open", path_, errno));
+    // The kernel's readahead would not yield to commits.
+    if (fills_cache) ::posix_fadvise(own, 0, 0, POSIX_FADV_RANDOM);
+    Result<size_t> got = read_through(own, source, position, into);
+    ::close(own);
+    return got;
+}
+
+Result<size_t> PosixFile::read_through(int descriptor,
+                                       ReadSource source,
+                                       uint64_t position,
+                                       std::span<std::byte> into) const {
+    CommitPriority& priority = queues_.priority;
+    const bool competes = source != ReadSource::cache && !direct_ &&
+                          !priority.is_idle(std::chrono::steady_clock::now());
+    size_t max_step = source == ReadSource::cache ? kCopyStep : into.size();
+    if (competes) max_step = CommitPriority::kStepBytes;
+    size_t done = 0;
+    while (done < into.size()) {
+        const size_t step = std::min(into.size() - done, max_step);
+        if (queues_.reads_yield && competes) priority.wait_to_read(step);
+        const ssize_t count = ::pread(descriptor, into.data() + done, step, to_off(position + done));
+        if (count < 0 && errno == EINTR) continue;
+        if (count < 0) return std::unexpected(file_error("read", path_, errno));
+        done += static_cast<size_t>(count);
+        // The end of a file is where direct reads become short; going on there would be misaligned.
+        if (count == 0 || (source == ReadSource::disk_direct && !is_multiple(done))) break;
+    }
+    return done;
+}
+
+Status PosixFile::write(FileOp& op) const {
+    const Chain::Pieces& pieces = op.bytes.pieces();
     std::array<iovec, kPiecesPerCall> vectors;
     size_t piece = 0;
     size_t written_of_piece = 0;
@@ -301,39 +319,6 @@ Status PosixFile::write(FileOp& op, const Chain& bytes) const {
         written_of_piece += static_cast<size_t>(written);
         while (piece < pieces.size() && written_of_piece >= pieces[piece].size()) {
             written_of_piece -= pieces[piece++].size();
-        }
-    }
-    return {};
-}
-
-Status PosixFile::write_staged(FileOp& op, std::span<std::byte> staging) const {
-    const Chain::Pieces& pieces = op.bytes.pieces();
-    size_t piece = 0;
-    size_t copied_of_piece = 0;
-    while (op.transferred < op.length) {
-        size_t filled = 0;
-        while (filled < staging.size() && piece < pieces.size()) {
-            const Buffer& bytes = pieces[piece];
-            const size_t size = std::min(bytes.size() - copied_of_piece, staging.size() - filled);
-            std::memcpy(staging.data() + filled, bytes.data() + copied_of_piece, size);
-            filled += size;
-            copied_of_piece += size;
-            if (copied_of_piece == bytes.size()) {
-                ++piece;
-                copied_of_piece = 0;
-            }
-        }
-        for (size_t done = 0; done < filled;) {
-            const ssize_t written = ::pwrite(descriptor_, staging.data() + done, filled - done,
-                                             to_off(op.position + op.transferred));
-            if (written < 0 && errno == EINTR) continue;
-            if (written < 0) return failure("write", errno);
-            // What is short of whole blocks cannot be gone on with; a full disk is what does that.
-            if (written == 0 || !is_multiple(static_cast<uint64_t>(written))) {
-                return failure("write", ENOSPC);
-            }
-            done += static_cast<size_t>(written);
-            op.transferred += static_cast<size_t>(written);
         }
     }
     return {};

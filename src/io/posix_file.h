@@ -6,8 +6,10 @@
 // Large aligned reads of a buffered file whose bytes are not all in the page cache go past it, through a
 // descriptor that lives for the one read: a consumer that reads everything then neither evicts what others use
 // nor has the kernel read ahead of it, which queues megabytes at the disk in front of the journal.
-// Direct writes that sync only themselves go through the shard's io_uring, if it has one, unless they extend
-// the file: before Linux 6.1.64 and 6.7, ext4 did not sync the new size of such a write.
+// While the device has commits, a large buffered write waits for its write-back (write_back.h).
+// Direct writes of a journal that sync only themselves go through the shard's io_uring, if it has one and the file
+// system honours RWF_DSYNC (file_system_traits.h). Those that extend the file do not: before Linux 6.1.64 and 6.7,
+// ext4 did not sync the new size of such a write.
 // Where fallocate is missing, `allocate` writes zeros from the end of a journal file on.
 #pragma once
 
@@ -27,7 +29,7 @@ class OpJob final : public IoJob {
 public:
     OpJob(IoHome& home, Operation& op, Doer& doer)
         : IoJob(home), runtime_(home.loop()), op_(op), doer_(doer) {}
-    void perform(IoScratch& scratch) override { status_ = doer_.perform(op_, scratch); }
+    void perform() override { status_ = doer_.perform(op_); }
     void come_home() override {
         if (status_ || status_.error().code != ErrorCode::would_block) return finish();
         op_.owner_word = 0;
@@ -80,7 +82,6 @@ public:
         CommitPriority& priority;
         WriteRing* ring = nullptr;
         bool reads_yield = true;
-        bool stages_in_huge_pages = false;
     };
     struct Opened {
         ChargedDescriptor descriptor;
@@ -88,6 +89,7 @@ public:
         uint64_t size = 0;
         bool direct = false;
         bool is_journal = false;
+        bool is_on_overlay = false;
         bool stays_dirty = false;
     };
     PosixFile(Opened opened, std::string path, Queues queues, IoHome& home, ProcessFiles& process)
@@ -98,6 +100,7 @@ public:
           opened_size_(opened.size),
           direct_(opened.direct),
           is_journal_(opened.is_journal),
+          is_on_overlay_(opened.is_on_overlay),
           stays_dirty_(opened.stays_dirty),
           queues_(queues),
           home_(home),
@@ -111,7 +114,7 @@ public:
     uint64_t opened_size() const override { return opened_size_; }
 
     /// The call itself, on an I/O thread.
-    Status perform(FileOp& op, IoScratch& scratch);
+    Status perform(FileOp& op);
     /// For OpJob.
     void submit(FileOp& op);
     [[nodiscard]] ProcessFiles& process() const { return process_; }
@@ -123,20 +126,28 @@ private:
     /// False: it is for the threads.
     bool start_on_ring(FileOp& op);
     [[nodiscard]] bool lies_within_file(const FileOp& op);
-    Status attempt(FileOp& op, IoScratch& scratch);
+    Status attempt(FileOp& op);
     Status truncate(const FileOp& op) const;
-    Status write_direct(FileOp& op, IoScratch& scratch) const;
-    Status read(FileOp& op) const;
-    [[nodiscard]] Status read_bytes(FileOp& op) const;
     [[nodiscard]] IoQueue& queue_of(const FileOp& op) const;
-    /// A large read of bytes that are not cached, through a descriptor of its own. False: it failed.
-    [[nodiscard]] bool read_uncached(FileOp& op) const;
-    /// As many bytes as come, counted in op.transferred.
-    [[nodiscard]] Status read_through(int descriptor, ReadSource source, FileOp& op) const;
-    Status write(FileOp& op, const Chain& bytes) const;
-    Status write_staged(FileOp& op, std::span<std::byte> staging) const;
+    Status read(FileOp& op) const;
+    [[nodiscard]] Result<size_t> read_bytes(const FileOp& op) const;
+    /// From the disk, whatever the page cache has. Nothing has to be aligned.
+    [[nodiscard]] Result<size_t> read_disk(uint64_t position, std::span<std::byte> into) const;
+    /// An aligned read from the disk, through a descriptor of its own.
+    [[nodiscard]] Result<size_t> read_uncached(ReadSource source,
+                                               uint64_t position,
+                                               std::span<std::byte> into) const;
+    [[nodiscard]] Result<size_t> read_through(int descriptor,
+                                              ReadSource source,
+                                              uint64_t position,
+                                              std::span<std::byte> into) const;
+    Status write(FileOp& op) const;
+    /// After a buffered write that is not synced at once.
+    Status write_back(const FileOp& op);
     [[nodiscard]] Status sync() const;
     [[nodiscard]] Status check() const;
+    /// The result of a call that reports failed write-backs, with its errno.
+    [[nodiscard]] Status written_back(std::string_view doing, int error) const;
     Status allocate(uint64_t position, uint64_t length) const;
     Status write_zeros(uint64_t position, uint64_t length) const;
     [[nodiscard]] bool is_aligned(const FileOp& op) const;
@@ -149,7 +160,10 @@ private:
     const uint64_t opened_size_;
     std::atomic<bool> direct_;
     const bool is_journal_;
+    const bool is_on_overlay_;
     const bool stays_dirty_;
+    /// The kernel has reported a failed write-back to a write, so it will not tell the next sync.
+    std::atomic<bool> has_lost_writes_{false};
     /// As last seen by lies_within_file.
     uint64_t known_size_ = 0;
     Queues queues_;

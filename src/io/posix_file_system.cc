@@ -13,6 +13,7 @@
 #include <array>
 #include <cerrno>
 
+#include "io/file_system_traits.h"
 #include "io/posix_error.h"
 #include "io/write_back.h"
 
@@ -140,6 +141,7 @@ Status sync_tree(const std::string& path, LockTable& locks) {
 Status sync_file_system(const std::string& path, LockTable& locks) {
     const Descriptor any(path, O_RDONLY);
     if (!any.is_open()) return path_failure("open", path);
+    if (!file_system_traits(any.get()).is_native) return sync_tree(path, locks);
     if (::syncfs(any.get()) == 0) return {};
     if (!is_unsupported(errno)) return path_failure("sync the file system of", path);
     return ::syscall(SYS_sync) == 0 ? Status() : sync_tree(path, locks);
@@ -154,6 +156,9 @@ Status space_of(FileSystemOp& op) {
     // ramfs and some FUSE mounts report no size. They are full only when a write says so.
     constexpr uint64_t kUnlimited = uint64_t{1} << 60U;
     op.space.free = op.space.size == 0 ? kUnlimited : uint64_t{about.f_bavail} * about.f_frsize;
+    // Without a free descriptor, the caller takes the way that is right on every file system.
+    const Descriptor directory(op.path, O_PATH);
+    op.space.syncs_all_at_once = file_system_traits(directory.get()).is_native;
     return {};
 }
 
@@ -240,7 +245,7 @@ BlockRef PosixFileSystem::read_block(size_t bytes) {
 
 void PosixFileSystem::start(FileSystemOp& op) {
     op.begin(*this);
-    if (op.options.lane != IoLane::bulk && std::exchange(may_create_ring_, false)) {
+    if (op.options.lane == IoLane::journal && std::exchange(may_create_ring_, false)) {
         ring_ = WriteRing::create(home_.loop().reactor());
     }
     submit(op);
@@ -255,7 +260,7 @@ void PosixFileSystem::cancel(Op& op) noexcept {
         queue_for(threads_, static_cast<FileSystemOp&>(op).path), op);
 }
 
-Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
+Status PosixFileSystem::perform(FileSystemOp& op) {
     const char* path = op.path.c_str();
     switch (op.kind) {
         case FileSystemOp::Kind::open: return open(op);
@@ -305,22 +310,24 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // Set afterwards: open(O_CREAT | O_DIRECT) creates the file even where it then refuses
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
-    IoQueue& writing = &lane == &threads_.bulk() ? threads_.flushes() : lane;
-    IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
+    IoDevice& device = threads_.device(about.st_dev);
+    IoQueue& writing = &lane == &threads_.bulk() ? device.flushes : lane;
+    IoQueue& reading = &lane == &threads_.bulk() ? device.reads : lane;
+    const FileSystemTraits traits = file_system_traits(opened.get());
     PosixFile::Opened file{.descriptor = {opened.release(), std::move(charge)},
                            .identity = {about.st_dev, about.st_ino},
                            .size = static_cast<uint64_t>(about.st_size),
                            .direct = direct,
                            .is_journal = options.lane == IoLane::journal,
+                           .is_on_overlay = traits.is_overlay,
                            .stays_dirty = options.stays_dirty};
     const PosixFile::Queues queues{lane,
                                    writing,
                                    reading,
                                    threads_.bulk(),
-                                   threads_.priority(),
-                                   journal ? ring_.get() : nullptr,
-                                   reads_yield_,
-                                   uses_huge_pages_};
+                                   device.priority,
+                                   file.is_journal && traits.is_native ? ring_.get() : nullptr,
+                                   reads_yield_};
     op.file = std::make_unique<PosixFile>(std::move(file), op.path, queues, home_, *process_);
     return {};
 }

@@ -30,7 +30,7 @@ public:
     BlockRef write_block(size_t bytes) override;
     void cancel(Op& op) noexcept override;
     /// The call itself, on an I/O thread.
-    Status perform(FileSystemOp& op, IoScratch& scratch);
+    Status perform(FileSystemOp& op);
     /// For OpJob.
     void submit(FileSystemOp& op);
     [[nodiscard]] ProcessFiles& process() const { return *process_; }

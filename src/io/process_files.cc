@@ -8,7 +8,7 @@ namespace {
 class ShortageReport final : public IoJob {
 public:
     ShortageReport(IoHome& completions, FileSystem& files) : IoJob(completions), files_(files) {}
-    void perform(IoScratch& /*scratch*/) override {}
+    void perform() override {}
     void come_home() override { files_.report_shortage(); }
 
 private:

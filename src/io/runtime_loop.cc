@@ -40,7 +40,7 @@ uint64_t spread(uint64_t& seed) {
 class WorkJob final : public IoJob {
 public:
     WorkJob(IoHome& home, WorkOp& op) : IoJob(home), loop_(home.loop()), op_(op) {}
-    void perform(IoScratch& /*scratch*/) override { op_.perform(); }
+    void perform() override { op_.perform(); }
     void come_home() override { loop_.ready(op_); }
 
 private:

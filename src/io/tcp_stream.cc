@@ -4,6 +4,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+
+#include "io/mapped_files.h"
 #include "io/net_address.h"
 #include "io/posix_error.h"
 #include "io/tcp_transport.h"
@@ -233,7 +236,7 @@ public:
           descriptor_(connection->socket_.native_handle()),
           connection_(std::move(connection)),
           chain_(std::move(chain)) {}
-    void perform(IoScratch&) override {
+    void perform() override {
         sent = send_pieces(descriptor_, chain_, place, chain_.size());
     }
     void come_home() override { connection_->on_sent(*this); }
@@ -279,7 +282,10 @@ bool TcpConnection::is_over(const Sent& sent) {
     return sent.end == Sent::End::all || sent.end == Sent::End::failed;
 }
 
-bool TcpConnection::is_for_threads() const { return left_ > kMostInline && !tls_; }
+/// The kernel may have evicted a mapped page, and sendfile then waits for the disk.
+bool TcpConnection::is_for_threads() const {
+    return !tls_ && (left_ > kMostInline || std::ranges::any_of(writing_->bytes.pieces(), is_mapped));
+}
 
 Sent TcpConnection::send_here() {
     const size_t at_most = kBytesPerTurn - std::min(sent_in_turn_, kBytesPerTurn);

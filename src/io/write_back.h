@@ -22,4 +22,12 @@ inline constexpr uint64_t kWriteBackBytes = 64ULL * 1024;
 /// for nothing and makes nothing durable. Errors are reported by that sync.
 void start_write_back(int descriptor, uint64_t position, uint64_t length);
 
+/// From this size on, an append waits for its write-back.
+inline constexpr uint64_t kPacedWriteBytes = 2 * kWriteBackBytes;
+
+/// Writes the full pages of an append of at least kPacedWriteBytes, and waits for the device. So the threads that write
+/// bound both the dirty pages and the queue in front of a commit. This makes nothing durable. Returns 0, or the errno
+/// of any write of this file that has failed. The kernel does not report that error to this descriptor again.
+int wait_for_write_back(int descriptor, uint64_t position, uint64_t length);
+
 }  // namespace ottla::io

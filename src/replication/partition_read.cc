@@ -189,7 +189,6 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         }
     }
     answer.readable_end = readable_end(isolation_of(ask));
-    if (is_of_consumer(ask) && ask.from >= answer.readable_end) log_.note_consumer();
     answer.high_watermark = high_watermark();
     answer.last_stable_offset = readable_end(FetchIsolation::last_stable_offset);
     answer.log_start = log_.log_start();
@@ -239,7 +238,6 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
         co_return FetchAnswer{.error = moves ? ErrorCode::kafka_storage_error : slice.error().code};
     }
     answer.has_more = slice->records.next < answer.readable_end;
-    if (is_of_consumer(ask) && !answer.has_more) log_.note_consumer();
     answer.records_end = slice->records.next;
     answer.records = std::move(slice->records.bytes);
     answer.aborted = std::move(slice->aborted);

@@ -83,29 +83,6 @@ void StorageEvents::directory_has_space(const std::string& log_dir) {
                                            runtime().shard().value(), log_dir));
 }
 
-void StorageEvents::directory_is_buffered(const std::string& log_dir) {
-    runtime().spawn(report_buffered(log_dir));
-}
-
-Task<> StorageEvents::report_buffered(std::string log_dir) {
-    const Gate::Pass inside = background_.enter();
-    if (!inside) co_return;
-    auto work = [log_dir](StorageEvents& there) { return there.log_buffered(log_dir); };
-    auto calling = on(ShardIndex{0}, std::move(work));
-    (void)co_await std::move(calling);
-}
-
-/// Every shard finds out on its own; one line a directory is enough.
-Task<Status> StorageEvents::log_buffered(std::string log_dir) {
-    if (buffered_directories_.insert(log_dir).second) {
-        log_.write(LogLevel::info,
-                   fmt::format("log directory {} does not support direct I/O: segments are flushed "
-                               "through the page cache",
-                               log_dir));
-    }
-    co_return Status();
-}
-
 void StorageEvents::damage_found(const storage::Damage& damage) {
     switch (damage.kind) {
         case storage::Damage::Kind::batch: damaged_batches_.add(); break;

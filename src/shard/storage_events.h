@@ -3,7 +3,6 @@
 // Damage and full disks go to replication; a failed directory goes to every shard and to the node.
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "ottla/metrics.h"
@@ -36,7 +35,6 @@ public:
     void directory_failed(const std::string& log_dir, const Error& why) override;
     void directory_full(const std::string& log_dir, const Error& why) override;
     void directory_has_space(const std::string& log_dir) override;
-    void directory_is_buffered(const std::string& log_dir) override;
     void damage_found(const storage::Damage& damage) override;
     void journal_synced(size_t bytes, Duration took) override;
     void wrote_direct(size_t bytes) override;
@@ -54,8 +52,6 @@ private:
     void on_shortage() override;
     Task<> spread_failure(std::string log_dir, Error why);
     Task<Status> take_offline(std::string log_dir, Error why);
-    Task<> report_buffered(std::string log_dir);
-    Task<Status> log_buffered(std::string log_dir);
 
     Logger& log_;
     LimitLog& limits_;
@@ -77,8 +73,6 @@ private:
     Counter& cleaning_failures_;
     Gauge& uncleanable_logs_;
     Gauge& blocked_logs_;
-    /// On shard 0: the directories that were logged as buffered.
-    std::set<std::string> buffered_directories_;
     bool spreads_failures_ = true;
 };
 

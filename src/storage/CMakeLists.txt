@@ -5,14 +5,14 @@ ottla_module(storage
         segment/open_files.cc segment/piece_check.cc segment/producer_budget.cc segment/producer_image.cc
         segment/producer_state.cc segment/segment.cc segment/segment_file.cc segment/segment_indexes.cc
         segment/segment_scan.cc segment/segment_source.cc segment/segment_sums.cc segment/time_index.cc
-        segment/transaction_index.cc
+        segment/transaction_index.cc segment/trusted_bytes.cc
     UNIT journal/direct_group.cc journal/disk_room.cc journal/journal.cc journal/journal_files.cc
         journal/journal_format.cc journal/journal_replay.cc journal/pending_format.cc journal/pending_replay.cc
         journal/pending_writer.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
         journal/commit_sharer.cc journal/shared_format.cc journal/shared_writer.cc journal/write_path.cc
-    UNIT disk/offset_checkpoint.cc journal/tail_policy.cc
+    UNIT disk/offset_checkpoint.cc
         read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/log_view.cc
-        read/segment_reader.cc
+        read/mapped_read.cc read/segment_reader.cc
         state/file_effects.cc state/flush_state.cc state/log_journal.cc state/log_state.cc
         state/log_sums.cc state/log_tail.cc state/producer_batches.cc state/producer_snapshots.cc state/segment_list.cc
     UNIT flush/catalogue_entry.cc flush/checkpointer.cc flush/direct_segment.cc flush/direct_writer.cc flush/flusher.cc

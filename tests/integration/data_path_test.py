@@ -52,8 +52,6 @@ class DirectWrites(Case):
             settings = (f"ottla.io.uring.enable={uses_io_uring}", "ottla.direct.write.min.bytes=49152")
             with self.subTest(uses_io_uring), Watched(*settings) as broker:
                 sent = self.write_large(broker)
-                if any("does not support direct I/O" in line for line in broker.lines):
-                    self.skipTest("the temporary directory has no direct I/O")
                 self.assertLess(broker.metric("ottla_journal_bytes_total"), 0.25 * sum(map(len, sent)))
                 self.assertGreater(broker.metric("ottla_direct_write_bytes_total"), 0.8 * sum(map(len, sent)))
                 broker.restart("kill")

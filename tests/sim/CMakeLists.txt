@@ -102,7 +102,7 @@ ottla_finds_bugs(quorum-mixed deliver-compacted-offsets wait-for-adding-replicas
 ottla_finds_bugs(quorum-queue deliver-before-due ignore-key-order)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation
-    count-unwritten-rest keep-part-over-truncation
+    trust-direct-write-in-cache lost-write-is-corruption
     keep-producers-over-truncation keep-snapshots-over-truncation retry-failed-sync
     count-flushes-during-sync free-journal-before-names believe-sync-all sync-active-segment-only
     release-uncommitted-pieces share-before-name share-without-sync
@@ -110,4 +110,4 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     forget-log-start swap-before-sync keep-segment-unchecked recreate-inherits
     forget-move-mark copy-ignores-truncation drop-journals-before-sweep
     trust-torn-direct-write journal-outruns-segment direct-write-before-name
-    serve-stale-piece keep-verified-range)
+    serve-stale-piece send-unsynced-unverified)

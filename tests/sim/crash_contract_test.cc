@@ -41,8 +41,10 @@ Task<Status> write_at(File& file, uint64_t position, std::string text) {
     co_return Status{};
 }
 
-Task<Result<size_t>> write_staged(File& file, uint64_t position, size_t bytes) {
-    co_return co_await file.write_staged(position, bytes_of(std::string(bytes, 'b')));
+Task<Result<size_t>> write_aligned(File& file, uint64_t position, size_t bytes) {
+    const BlockRef block = make_block(bytes, kDirectAlignment);
+    std::ranges::fill_n(block->data(), static_cast<ptrdiff_t>(bytes), std::byte{'b'});
+    co_return co_await file.write(position, Buffer{block, 0, bytes});
 }
 
 /// Starts an operation that no coroutine waits for.
@@ -359,13 +361,13 @@ TEST(CrashContract, MisalignedDirectOperationsAreRefused) {
     ASSERT_TRUE(file.has_value());
     EXPECT_TRUE((*file)->is_direct());
     EXPECT_EQ(bench.run(write_at(**file, 0, "short")).error().code, ErrorCode::invalid_argument);
-    const auto staged = [&](uint64_t position, size_t bytes) {
-        const auto done = bench.run(write_staged(**file, position, bytes));
+    const auto write = [&](uint64_t position, size_t bytes) {
+        const auto done = bench.run(write_aligned(**file, position, bytes));
         return done ? ErrorCode::none : done.error().code;
     };
-    EXPECT_EQ(staged(0, 4095), ErrorCode::invalid_argument);
-    EXPECT_EQ(staged(512, 4096), ErrorCode::invalid_argument);
-    EXPECT_EQ(staged(4096, 4096), ErrorCode::none) << "from anywhere in memory";
+    EXPECT_EQ(write(0, 4095), ErrorCode::invalid_argument);
+    EXPECT_EQ(write(512, 4096), ErrorCode::invalid_argument);
+    EXPECT_EQ(write(4096, 4096), ErrorCode::none);
 }
 
 TEST(CrashContract, WhatIsWrittenDirectIsLostLikeAnythingElseUnlessItIsSynced) {
@@ -374,7 +376,7 @@ TEST(CrashContract, WhatIsWrittenDirectIsLostLikeAnythingElseUnlessItIsSynced) {
         durable_file(bench, "/data/f", std::string(8192, 'a')).reset();
         auto file = bench.run(bench.files().open("/data/f", {.write = true, .direct = true}));
         ASSERT_TRUE(file.has_value());
-        const auto wrote = bench.run(write_staged(**file, 4096, 8192));
+        const auto wrote = bench.run(write_aligned(**file, 4096, 8192));
         EXPECT_EQ(wrote.value_or(0), 8192U);
         if (synced) EXPECT_TRUE(bench.run(sync_file(**file)).has_value());
         file->reset();

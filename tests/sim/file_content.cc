@@ -45,6 +45,19 @@ size_t FileContent::read(uint64_t position, std::span<std::byte> into) const {
     return length;
 }
 
+size_t FileContent::read_disk(uint64_t position, std::span<std::byte> into) const {
+    const size_t length = read(position, into);
+    for (const uint64_t index : lost_) {
+        const Page& page = pages_.at(index);
+        const uint64_t end = std::min((index + 1) * kPage, position + length);
+        for (uint64_t at = std::max(index * kPage, position); at < end; ++at) {
+            if ((page.lost & (1U << (at % kPage / kSectorSize))) != 0)
+                into[at - position] = (*page.lost_bytes)[at % kPage];
+        }
+    }
+    return length;
+}
+
 FileContent::Page& FileContent::touch(uint64_t index, uint64_t version) {
     const auto [at, is_new] = pages_.try_emplace(index);
     Page& page = at->second;
@@ -167,6 +180,25 @@ void FileContent::lose(uint64_t version, Random& random) {
     durable_size_ = size_on_disk;
 }
 
+void FileContent::take_back_lost(Page& page) {
+    for (size_t k = 0; k < kSectors; ++k) {
+        if ((page.lost & (1U << k)) == 0) continue;
+        const size_t from = k * kSectorSize;
+        std::memcpy(page.now.data() + from, page.lost_bytes->data() + from, kSectorSize);
+    }
+    page.lost = 0;
+    page.lost_bytes.reset();
+}
+
+void FileContent::evict_lost(uint32_t per_million, Random& random) {
+    if (per_million == 0) return;
+    for (auto at = lost_.begin(); at != lost_.end();) {
+        const bool is_evicted = !dirty_.contains(*at) && random.chance(per_million);
+        if (is_evicted) take_back_lost(pages_.at(*at));
+        at = is_evicted ? lost_.erase(at) : std::next(at);
+    }
+}
+
 void FileContent::cut_page(Page& page, Survival survival, Random& random) {
     Bytes left{};
     for (size_t k = 0; k < kSectors; ++k) {
@@ -212,16 +244,7 @@ void FileContent::cut_size(Survival survival, Random& random) {
 void FileContent::power_cut(Survival survival, Random& random) {
     for (const uint64_t index : dirty_) cut_page(pages_[index], survival, random);
     dirty_.clear();
-    for (const uint64_t index : lost_) {
-        Page& page = pages_[index];
-        for (size_t k = 0; k < kSectors; ++k) {
-            if ((page.lost & (1U << k)) == 0) continue;
-            const size_t from = k * kSectorSize;
-            std::memcpy(page.now.data() + from, page.lost_bytes->data() + from, kSectorSize);
-        }
-        page.lost = 0;
-        page.lost_bytes.reset();
-    }
+    for (const uint64_t index : lost_) take_back_lost(pages_[index]);
     lost_.clear();
     cut_size(survival, random);
     const uint64_t first_gone = (size_ + kPage - 1) / kPage;
@@ -239,6 +262,15 @@ void FileContent::flip_bit(uint64_t position, unsigned bit) {
     for (State& state : at->second.earlier) {
         if (state.bytes) (*state.bytes)[position % kPage] ^= mask;
     }
+}
+
+void FileContent::flip_bit_on_disk(uint64_t position, unsigned bit) {
+    Page& page = pages_.at(position / kPage);
+    CHECK(page.earlier.empty() && page.lost == 0, "the cache and the disk have the same page");
+    page.lost_bytes = std::make_unique<Bytes>(page.now);
+    (*page.lost_bytes)[position % kPage] ^= std::byte{static_cast<uint8_t>(1U << (bit % 8))};
+    page.lost = static_cast<uint8_t>(1U << (position % kPage / kSectorSize));
+    lost_.insert(position / kPage);
 }
 
 }  // namespace ottla::sim

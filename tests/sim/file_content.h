@@ -6,8 +6,8 @@
 // below V the durable one; a power cut picks one state per 512-byte sector, so any subset of
 // sectors survives, and a sector written twice may come back as its first writing. Sizes are kept
 // the same way, independent of the data (file.h, contract 2). A failed sync turns sectors into
-// *lost* ones (contract 5): readers still see them, syncs no longer carry them, a power cut takes
-// them back. Work is proportional to the pages that are dirty. pure
+// *lost* ones (contract 5): readers still see them, syncs no longer carry them, an eviction or a
+// power cut takes them back. Work is proportional to the pages that are dirty. pure
 #pragma once
 
 #include <array>
@@ -45,6 +45,8 @@ public:
     [[nodiscard]] uint64_t size() const { return size_; }
     /// What is there now; less than asked only at the end of the file.
     size_t read(uint64_t position, std::span<std::byte> into) const;
+    /// The same from the disk: lost sectors read as they are there.
+    size_t read_disk(uint64_t position, std::span<std::byte> into) const;
     /// `version` names the operation and grows; bytes of one operation share it.
     void write(uint64_t position, std::span<const std::byte> bytes, uint64_t version);
     /// Grows with zeros or cuts.
@@ -56,6 +58,8 @@ public:
     void sync_range(uint64_t version, uint64_t position, uint64_t length);
     /// A sync up to `version` failed: part of what it covered is lost.
     void lose(uint64_t version, Random& random);
+    /// Each clean page with lost sectors is evicted by that chance, and read from the disk again.
+    void evict_lost(uint32_t per_million, Random& random);
     /// The machine lost power; what is left is durable.
     void power_cut(Survival survival, Random& random);
     [[nodiscard]] bool is_dirty() const {
@@ -63,6 +67,8 @@ public:
     }
     /// Storage decays: one bit, now and in what is durable.
     void flip_bit(uint64_t position, unsigned bit);
+    /// The same in a clean page, whose copy in the page cache stays as it was.
+    void flip_bit_on_disk(uint64_t position, unsigned bit);
 
 private:
     using Bytes = std::array<std::byte, kPage>;
@@ -86,6 +92,7 @@ private:
     void decide_lost(Page& page, uint64_t index, size_t first, size_t end);
     void set_size(uint64_t size, uint64_t version);
     void zero_from(uint64_t position, uint64_t version);
+    static void take_back_lost(Page& page);
     static void sync_page(Page& page, uint64_t version);
     static void cut_page(Page& page, Survival survival, Random& random);
     void cut_size(Survival survival, Random& random);

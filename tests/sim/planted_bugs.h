@@ -59,8 +59,6 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"copy-ignores-truncation", {"storage", "points"}, {"read another batch"}},
     // A checkpoint counts what was flushed while it synced.
     {"count-flushes-during-sync", {"storage", "points"}, {kFileCorrupt}},
-    // A flush that ends within a batch, where its blocks do, counts all of that batch.
-    {"count-unwritten-rest", {"storage", "points"}, {kFileCorrupt}},
     // After a recovery, a follower deletes records that a leader from a stale ISR lacks.
     {"delete-diverged-log", {"recovery"}, {"is gone without a decision"}},
     // Retention deletes remote segments that a restore point still names.
@@ -117,22 +115,20 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"join-isr-early", {"quorum"}, {kCommittedRecordLost}},
     // A group counts as durable when its journal entry is, before its direct writes are synced.
     {"journal-outruns-segment", {"storage", "points"}, {kFileCorrupt}},
-    // A truncation takes a batch of which a part is written; the next one is written from there on.
-    {"keep-part-over-truncation", {"storage", "points"}, {kFileCorrupt}},
     // A truncation leaves producers and open transactions as they were.
     {"keep-producers-over-truncation", {"storage", "points"}, {"OUT_OF_ORDER_SEQUENCE_NUMBER"}},
     // The cleaner keeps a segment as it is if its first batch loses nothing.
     {"keep-segment-unchecked", {"storage", "points"}, {"the compacted part repeats a key"}},
     // A truncation leaves snapshots of producer state that describe what it cut.
     {"keep-snapshots-over-truncation", {"storage", "points"}, {"the last stable offset is"}},
-    // A range that was verified stays verified when its segment is truncated or replaced.
-    {"keep-verified-range", {"storage", "points"}, {"read no whole batches"}},
     // A flush that began before a truncation still lands.
     {"late-flush-undoes-truncation", {"storage", "points"}, {kFileCorrupt}},
     // A broker that an undelete has made eligible leads with an empty log, if its trash has lost the copy.
     {"lead-without-kept-log", {}, {}},
     // A read_committed reader's list of aborted transactions is made some time after its records.
     {"list-aborted-later", {"storage", "points"}, {"says the index"}},
+    // Unsynced bytes that a failed write-back has lost are reported as corrupt once their page is evicted.
+    {"lost-write-is-corruption", {"storage"}, {kFileCorrupt}},
     // A mirror ignores the source's list of aborted transactions.
     {"mirror-aborted-records", {"mirror"}, {"(mirror invariant 1)"}},
     // Mirrored batches keep the source's producer ids and sequences.
@@ -181,6 +177,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
      {kWrongAfterRestart, "is corrupt or missing, although the later group"}},
     // A broker obeys the shorter retention that a recovery has brought back.
     {"roll-back-retention", {"recovery"}, {"is gone without a decision"}},
+    // Written bytes are sent from the page cache before their sync, although a lost page may have been evicted.
+    {"send-unsynced-unverified", {"storage"}, {"read no whole batches"}},
     // The read cache serves records that it read before their segment was truncated or replaced.
     {"serve-stale-piece", {"storage", "points"}, {"read another batch"}},
     // Batches from the remote store are served without a check.
@@ -201,6 +199,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
      {"after its acknowledgement", "and now the group has read"}},
     // Replay leaves bytes alone that are there already, though only in the page cache.
     {"trust-bytes-in-cache", {"storage", "points"}, {kFileCorrupt}},
+    // A start does not write a direct write of the newest group again, though only the page cache may have it.
+    {"trust-direct-write-in-cache", {"storage", "points"}, {kFileCorrupt}},
     // An upload that timed out counts as finished.
     {"trust-timed-out-upload", {"quorum-tiering"}, {"nor in a finished remote segment"}},
     // The shared commit file reuses the place of entries that their journal has not committed.

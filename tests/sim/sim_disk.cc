@@ -255,16 +255,19 @@ std::optional<ErrorCode> SimDisk::count_operation() {
     return {};
 }
 
+void SimDisk::fail_write_back(const NodeRef& node, uint64_t version) {
+    lose(node, version);
+    node->write_back_failed = true;
+    untold_.push_back(node);
+}
+
 void SimDisk::sync_all(uint64_t version) {
     for (auto at = dirty_.begin(); at != dirty_.end();) {
         const NodeRef node = at->second.lock();
         if (node && node->is_directory) decide_names(node, version);
         const bool may_fail = node && !node->is_directory && faults.write_back_error != 0;
-        if (may_fail && goes_wrong(faults.write_back_error, node->path)) {
-            node->content.lose(version, random_);
-            node->write_back_failed = true;
-            untold_.push_back(node);
-        }
+        if (may_fail && goes_wrong(faults.write_back_error, node->path))
+            fail_write_back(node, version);
         if (node && !node->is_directory) node->content.sync(version);
         const bool clean = !node || (node->changes.empty() && !node->content.is_dirty());
         at = clean ? dirty_.erase(at) : std::next(at);

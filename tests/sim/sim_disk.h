@@ -25,23 +25,19 @@
 
 namespace ottla::sim {
 
-/// What becomes of direct files, but for the journal's.
-enum class DirectIo : uint8_t {
-    taken,
-    opened_buffered,  ///< as where there is no O_DIRECT
-    refused,          ///< they are opened, and every write is an invalid argument
-};
-
 /// What goes wrong by itself, and how long things take. Chances are per million operations.
 struct DiskFaults {
     uint32_t write_error = 0;
     uint32_t read_error = 0;
     uint32_t sync_error = 0;        ///< of files and directories
     uint32_t write_back_error = 0;  ///< sync_all loses a file; only that file's next sync tells
+    /// The same after a buffered write, which the kernel writes back long before any sync.
+    uint32_t early_write_back_error = 0;
+    uint32_t eviction = 0;          ///< of each lost page, at each read or write of its file
     std::string only_under;         ///< where errors happen; everywhere if empty
     uint32_t cache_miss = 100'000;  ///< read_cached answers would_block
     uint32_t cache_bypass = 500'000;  ///< a read on an I/O thread leaves nothing in the page cache
-    DirectIo direct = DirectIo::taken;
+    bool lacks_direct_io = false;     ///< all files but journals are opened buffered
     uint32_t slow_operation = 0;  ///< takes `slow_by` longer
     Duration slow_by = std::chrono::milliseconds(200);
     std::string slow_under;  ///< every operation on open files there is slow; none if empty
@@ -176,6 +172,8 @@ public:
               uint64_t position = 0,
               uint64_t length = UINT64_MAX);
     void lose(const NodeRef& node, uint64_t version) { node->content.lose(version, random_); }
+    /// Loses what is dirty. Only the file's next sync or check tells.
+    void fail_write_back(const NodeRef& node, uint64_t version);
     void closed(const NodeRef& node);
     /// Drawn: does an operation on `path` go wrong that does so `per_million` times of a million?
     bool goes_wrong(uint32_t per_million, const std::string& path);
@@ -208,6 +206,10 @@ public:
     /// Puts a file there, durable, as if it had always been.
     void put(const std::string& path, std::string_view bytes);
     bool flip_bit(const std::string& path, uint64_t position, unsigned bit);
+    /// The page cache keeps the right byte.
+    void flip_bit_on_disk(const std::string& path, uint64_t position, unsigned bit) {
+        find(path)->content.flip_bit_on_disk(position, bit);
+    }
     /// Paths of all files, sorted.
     [[nodiscard]] std::vector<std::string> files() const;
     Random& random() { return random_; }

@@ -54,7 +54,6 @@ bool is_aligned(const FileOp& op) {
         return is_aligned(op.length) && is_aligned(address);
     }
     if (op.kind != FileOp::Kind::write) return true;
-    if (op.staged) return is_aligned(op.length);
     for (const Buffer& piece : op.bytes.pieces()) {
         if (!is_aligned(piece.size())) return false;
         if (!is_aligned(std::bit_cast<uintptr_t>(piece.data()))) return false;
@@ -73,8 +72,8 @@ public:
           opened_size_(node_->content.size()),
           is_counted_(!has_reserved_descriptor(node_->path, options)) {
         if (is_counted_) ++files.disk_.descriptors.open;
-        const bool buffered = files.disk_.faults.direct == DirectIo::opened_buffered;
-        if (buffered && options.lane != IoLane::journal) options_.direct = false;
+        if (files.disk_.faults.lacks_direct_io && options.lane != IoLane::journal)
+            options_.direct = false;
     }
     ~SimFile() override {
         if (is_counted_) --files_.disk_.descriptors.open;
@@ -82,14 +81,13 @@ public:
     }
 
     void start(FileOp& op) override {
-        const bool refused = files_.disk_.faults.direct == DirectIo::refused && options_.direct &&
-                             options_.lane != IoLane::journal && op.kind == FileOp::Kind::write;
-        files_.start_file(op, node_, options_.direct, options_.write && !refused);
+        files_.start_file(op, node_, options_.direct, options_.write);
     }
     Result<size_t> read_cached(uint64_t position, std::span<std::byte> into) override {
         CHECK(!options_.direct, "a direct file has nothing cached");
         SimDisk& disk = files_.disk_;
         if (disk.random().chance(disk.faults.cache_miss)) return fail(ErrorCode::would_block);
+        node_->content.evict_lost(disk.faults.eviction, disk.random());
         return node_->content.read(position, into);
     }
     Result<Buffer> map_cached(uint64_t position, size_t length) override {
@@ -154,6 +152,7 @@ void SimFileSystem::start_file(FileOp& op, const NodeRef& node, bool direct, boo
     call.op.push_back(op);
     call.node = node;
     call.kind = op.kind;
+    call.is_direct = direct;
     call.position = op.position;
     call.length = op.length;
     call.bytes = op.bytes;
@@ -219,6 +218,7 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
         struck = ErrorCode::io_error;
     }
     const auto planned = struck ? struck : disk.planned_failure(true, call.kind, {}, path);
+    call.node->content.evict_lost(disk.faults.eviction, disk.random());
     switch (call.kind) {
         case FileOp::Kind::read: {
             if (planned || disk.goes_wrong(disk.faults.read_error, path)) {
@@ -226,7 +226,10 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
             }
             const std::span<std::byte> into(op.into->data() + op.into_offset, op.length);
             CHECK(op.into_offset + op.length <= op.into->capacity(), "a read fits its block");
-            op.transferred = call.node->content.read(op.position, into);
+            const FileContent& content = call.node->content;
+            op.transferred = op.work && op.work->cache_use == CacheUse::none
+                                 ? content.read_disk(op.position, into)
+                                 : content.read(op.position, into);
             disk.read_bytes[path] += op.transferred;
             if (op.work) op.work->came_from_disk = disk.random().chance(disk.faults.cache_bypass);
             op.run_work();
@@ -235,6 +238,9 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
         case FileOp::Kind::write: {
             TRY_STATUS(write(call.node, op.position, call.bytes, planned));
             op.transferred = call.bytes.size();
+            const uint32_t loss = call.is_direct ? 0 : disk.faults.early_write_back_error;
+            if (loss != 0 && disk.goes_wrong(loss, path))
+                disk.fail_write_back(call.node, disk.version());
             return {};
         }
         case FileOp::Kind::allocate:

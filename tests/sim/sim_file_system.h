@@ -38,6 +38,7 @@ private:
         OpList op;
         NodeRef node;
         FileOp::Kind kind = FileOp::Kind::read;
+        bool is_direct = false;
         uint64_t position = 0;
         uint64_t length = 0;
         Chain bytes;

@@ -222,7 +222,6 @@ Task<> LogDriver::read_something() {
         if (batch->end() <= from) break;
         written.emplace(batch->base, *batch);
     }
-    if (how == 3) log_->note_consumer();
     auto slice = log_->read(from, most, now.end, true);
     if (!slice && slice.error().code == ErrorCode::would_block) {
         slice = co_await log_->read_cold(from, most, now.end, true, storage::ReadUse::fetch_unread);

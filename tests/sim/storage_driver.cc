@@ -167,6 +167,8 @@ Task<> LogDriver::act(uint64_t what) {
     } else if (what < 950) {
         co_await wait_until_durable();
     } else if (what < 990) {
+        // A checkpoint would find a lost write-back before any reader does.
+        if (world_.machine.disk().faults.early_write_back_error != 0) co_return;
         const Status done = co_await store_.checkpoint();
         // Of all directories, and another one may have failed.
         if (!done && !program_.is_any_offline()) is_fatal(done.error(), "checkpoint");

@@ -14,14 +14,15 @@ namespace {
 /// What goes wrong while the program works, drawn anew for each round.
 void draw_faults(StorageWorld& storage) {
     DiskFaults& faults = storage.machine.disk().faults;
-    const uint64_t which = storage.random.below(12);
+    const uint64_t which = storage.random.below(13);
     const uint64_t where = storage.random.below(kDirectories.size() + 1);
     if (which == 0) faults.slow_operation = 20'000;
     if (which == 1) faults.sync_error = 20'000;
     if (which == 2) faults.write_error = 10'000;
     if (which == 3) faults.write_back_error = 100'000;
     if (which == 4) faults.read_error = 20'000;
-    if (which >= 1 && which <= 4) {
+    if (which == 7) faults.early_write_back_error = 30'000;
+    if ((which >= 1 && which <= 4) || which == 7) {
         storage.begin_faults(where == kDirectories.size() ? std::string() : kDirectories[where]);
     }
     if (which == 5 || which == 6) storage.shrink_disk();
@@ -92,8 +93,27 @@ void forgotten_syncs(StorageWorld& storage) {
     if (storage.failure.empty()) storage.power_cut();
 }
 
+/// Write-backs fail long before the next checkpoint, while their records leave journal memory and their pages the cache.
+void lost_write_backs(StorageWorld& storage) {
+    const storage::StorageSettings usual = storage.settings;
+    storage.settings.checkpoint_interval = std::chrono::seconds(10);
+    storage.settings.journal_limit_bytes = uint64_t{8} << 20U;
+    storage.start();
+    if (!storage.run_until_serving()) return;
+    DiskFaults& faults = storage.machine.disk().faults;
+    const uint32_t eviction = std::exchange(faults.eviction, 100'000);
+    faults.early_write_back_error = 50'000;
+    storage.begin_faults("");
+    go_on(storage, storage.random.between(2000, 8000));
+    if (!storage.failure.empty()) return;
+    storage.kill();
+    faults.eviction = eviction;
+    storage.settings = usual;
+}
+
 void run_round(StorageWorld& storage) {
-    const uint64_t how = storage.random.below(9);
+    const uint64_t how = storage.random.below(10);
+    if (how == 9) return lost_write_backs(storage);
     if (how == 8) return forgotten_syncs(storage);
     if (how == 0) {
         storage.start();

@@ -31,8 +31,6 @@ storage::StorageSettings small_settings() {
     settings.checkpoint_interval = std::chrono::milliseconds(40);
     settings.flush_delay = std::chrono::milliseconds(3);
     settings.flush_piece_bytes = size_t{8} << 10U;
-    settings.aligned_batch_min_bytes = size_t{6} << 10U;
-    settings.direct_least_bytes = size_t{4} << 10U;
     settings.sync_all_above = 2;
     settings.retention_check_interval = std::chrono::milliseconds(25);
     settings.cleaner_backoff = std::chrono::milliseconds(25);
@@ -43,16 +41,13 @@ storage::StorageSettings small_settings() {
     return settings;
 }
 
-/// Two of three seeds flush past the page cache, some of them on disks that take no such writes.
-/// From a stream of its own: the other draws of a seed are what they were.
-void draw_direct(StorageWorld& storage) {
-    Random random = storage.world.random_for("direct");
-    const uint64_t how = random.below(12);
-    storage.settings.direct_flush = how < 8;
-    if (how == 6) storage.machine.disk().faults.direct = DirectIo::opened_buffered;
-    if (how == 7) storage.machine.disk().faults.direct = DirectIo::refused;
-    // Runs of several blocks, and what is left of one often waits.
-    if (!storage.settings.direct_flush || random.below(4) == 0) return;
+/// Half of the seeds have batches of several blocks, which wait longer for their flush.
+void draw_flushes(StorageWorld& storage) {
+    Random random = storage.world.random_for("flushes");
+    DiskFaults& faults = storage.machine.disk().faults;
+    faults.lacks_direct_io = random.below(12) == 0;
+    faults.eviction = random.below(2) == 0 ? 0 : 200'000;
+    if (random.below(2) == 0) return;
     storage.large_value = 8000;
     storage.settings.flush_delay = std::chrono::milliseconds(random.between(20, 120));
     for (auto& [name, tested] : storage.logs) {
@@ -67,7 +62,6 @@ void draw_direct_writes(StorageWorld& storage) {
     storage::StorageSettings& settings = storage.settings;
     settings.send_file_min_bytes = 1;
     settings.read_ahead_bytes = random.below(3) * 2 * kHugePageBytes;
-    settings.max_tail_bytes = random.below(2) * 4 * settings.chunk_budget_bytes;
     if (random.below(4) == 0) return;
     settings.direct_write_min_bytes = random.between(1, 3000);
     settings.direct_reserve_bytes = random.between(0, 48'000);
@@ -203,7 +197,7 @@ StorageWorld::StorageWorld(const StorageOptions& wanted)
         draw_durability(tested);
         logs.emplace(name, std::move(tested));
     }
-    draw_direct(*this);
+    draw_flushes(*this);
     draw_direct_writes(*this);
     draw_volume(*this);
     draw_indexes(*this);
@@ -282,7 +276,7 @@ void StorageWorld::begin_faults(std::string path) {
 void StorageWorld::end_faults() {
     DiskFaults& faults = machine.disk().faults;
     faults.sync_error = faults.write_error = faults.read_error = faults.write_back_error = 0;
-    faults.slow_operation = 0;
+    faults.early_write_back_error = faults.slow_operation = 0;
     faults.only_under.clear();
     failing.reset();
 }

@@ -6,7 +6,10 @@
 
 namespace ottla::storage {
 
-Task<Result<bool>> verify_direct_write(FileSystem& files, std::string path, JournalEntry entry) {
+Task<Result<bool>> verify_direct_write(FileSystem& files,
+                                       std::string path,
+                                       JournalEntry entry,
+                                       TestFaults faults) {
     auto file = co_await files.open(path, {.write = true});
     // The name was durable before the write. Replay reports that it is gone.
     if (!file && file.error().code == ErrorCode::not_found) co_return false;
@@ -18,6 +21,7 @@ Task<Result<bool>> verify_direct_write(FileSystem& files, std::string path, Jour
     CO_TRY(const size_t got, co_await (*file)->read(entry.position, length, block));
     const Buffer bytes{block, 0, got};
     if (got != length || crc32c(crc32c(0, bytes.span()), entry.batch) != entry.crc) co_return false;
+    if (faults.planted("trust-direct-write-in-cache")) co_return true;
     // Written again, because a failed sync may have left them in the page cache only.
     CO_TRY([[maybe_unused]] size_t written, co_await (*file)->write(entry.position, bytes));
     CO_TRY_STATUS(co_await sync_anew(**file, size));

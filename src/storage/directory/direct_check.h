@@ -6,12 +6,16 @@
 #include <string>
 
 #include "ottla/file.h"
+#include "ottla/test_faults.h"
 #include "storage/journal/journal_format.h"
 
 namespace ottla::storage {
 
 /// Whether the segment at `path` has the bytes of the direct entry. If so, they are durable afterwards, since
 /// records that a start has served must not vanish in a power cut.
-Task<Result<bool>> verify_direct_write(FileSystem& files, std::string path, JournalEntry entry);
+Task<Result<bool>> verify_direct_write(FileSystem& files,
+                                       std::string path,
+                                       JournalEntry entry,
+                                       TestFaults faults);
 
 }  // namespace ottla::storage

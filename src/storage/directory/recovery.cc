@@ -140,8 +140,8 @@ Task<Status> Recovery::first_pass(size_t index, std::span<const PendingPiece> sh
 Task<Result<bool>> Recovery::is_torn(const JournalEntry& entry, Stand stand) {
     Instance& log = logs_[entry.instance];
     if (log.path.empty() || faults_.planted("trust-torn-direct-write")) co_return false;
-    auto verifying =
-        verify_direct_write(files_, segment_path(log, entry.segment_base, kLogSuffix), entry);
+    auto verifying = verify_direct_write(files_, segment_path(log, entry.segment_base, kLogSuffix),
+                                         entry, faults_);
     CO_TRY(const bool is_whole, co_await std::move(verifying));
     if (!is_whole) log.skipped.insert(stand.ordinal);
     co_return !is_whole;

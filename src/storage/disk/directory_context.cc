@@ -88,11 +88,6 @@ Task<bool> DirectoryContext::rest(Duration span, Event& sooner) {
     co_return !is_ending();
 }
 
-void DirectoryContext::found_no_direct() {
-    if (!std::exchange(takes_direct_, false)) return;
-    if (observer() != nullptr) observer()->directory_is_buffered(served_.path);
-}
-
 void DirectoryContext::report(const Damage& damage) {
     switch (damage.kind) {
         case Damage::Kind::batch: ++damage_counts_.batches; break;

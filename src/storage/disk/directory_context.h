@@ -85,11 +85,6 @@ public:
     /// A failure takes the directory offline.
     Task<Status> sync_entries();
 
-    /// Direct I/O is used until a file refuses it.
-    [[nodiscard]] bool takes_direct() const { return takes_direct_; }
-    [[nodiscard]] bool writes_direct() const { return settings().direct_flush && takes_direct_; }
-    void found_no_direct();
-
     void report(const Damage& damage);
     [[nodiscard]] const DamageCounts& damage_counts() const { return damage_counts_; }
 
@@ -105,7 +100,6 @@ private:
     OpenFiles open_files_;
     std::optional<Error> error_;
     DamageCounts damage_counts_;
-    bool takes_direct_ = true;
     uint64_t syncs_started_ = 0;
     uint64_t syncs_ended_ = 0;
     Event sync_ended_;

@@ -130,6 +130,7 @@ Task<Status> DirectorySpace::look() {
     disk_.begin_sample();
     CO_TRY(const DiskSpace space, co_await home_.files().space(home_.path()));
     disk_.end_sample(space.free, space.size);
+    syncs_all_at_once_ = space.syncs_all_at_once;
     home_.journal().may_grow(disk_.share() > kRoomyFiles * home_.settings().journal_file_bytes);
     const bool has_room_again = !disk_.is_full() && std::exchange(told_full_, false);
     if (has_room_again && home_.observer() != nullptr) {

@@ -32,6 +32,9 @@ public:
     /// The first look; later ones are the worker's.
     Task<Status> look();
 
+    /// See DiskSpace.
+    [[nodiscard]] bool syncs_all_at_once() const { return syncs_all_at_once_; }
+
     enum class Room : uint8_t { yes, wait, disk_full };
     /// May a batch of `bytes` that costs so much of the disk be appended? If it has to wait it is
     /// what the next waiter waits for, and no smaller one overtakes it.
@@ -77,6 +80,7 @@ private:
     DirectoryContext& home_;
     DiskRoom disk_;
     bool journal_stalled_ = false;
+    bool syncs_all_at_once_ = false;
     bool told_full_ = false;
     size_t refused_bytes_ = 0;
     uint64_t refused_cost_ = 0;

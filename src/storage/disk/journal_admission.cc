@@ -47,8 +47,8 @@ Instant JournalAdmission::stalls_at() const {
 /// Zero if waiting for larger runs would gain nothing.
 size_t JournalAdmission::wanted_run_bytes() const {
     const Journal& journal = directory_.journal();
-    const bool gathers = journal.has_backlog() && directory_.takes_direct() &&
-                         kMaxArrivalGap * journal.latency() >= kTimerResolution;
+    const bool gathers =
+        journal.has_backlog() && kMaxArrivalGap * journal.latency() >= kTimerResolution;
     return gathers ? journal.min_run_bytes() * 5 / 2 : 0;
 }
 
@@ -81,7 +81,7 @@ bool JournalAdmission::try_enter(size_t bytes) {
 Task<> JournalAdmission::wait(FairAccount& account, size_t bytes, const void* log) {
     const Gate::Pass pass = directory_.gate().enter();
     if (!pass) co_return;
-    Waiter waiter{directory_.journal().max_append_size(bytes), Event(directory_.runtime())};
+    Waiter waiter{kAppendHeaderBytes + bytes, Event(directory_.runtime())};
     waiter.in_queue = queue_.push(waiter, account, waiter.bytes);
     queued_bytes_ += waiter.bytes;
     last_arrival_ = directory_.runtime().now();

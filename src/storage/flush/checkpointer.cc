@@ -16,6 +16,8 @@ namespace {
 
 /// Of a checkpoint or a clean stop: what each takes is a row of short waits for the I/O threads.
 constexpr size_t kLogsAtOnce = 8;
+/// About as long as the directory sync that a deletion waits for on a slow disk.
+constexpr Duration kBlockedRetryInterval = std::chrono::milliseconds(5);
 
 /// A sync that failed is not tried again, also when it is for want of space.
 Status final_status(Status done) {
@@ -59,24 +61,23 @@ void Checkpointer::start() { home_.runtime().spawn(run()); }
 Task<> Checkpointer::run() {
     const Gate::Pass pass = home_.gate().enter();
     Journal& journal = home_.journal();
-    Instant shrunk_at = home_.runtime().now();
     while (pass && !home_.is_ending()) {
         auto sleep = home_.runtime().sleep_for(home_.settings().checkpoint_interval);
         auto hurry = queue_.urgent().wait();
         co_await when_any(sleep, hurry);
         if (home_.is_ending()) co_return;
-        const bool is_idle = !appended_since_tick_ && queue_.empty();
-        if (is_idle || home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
-            shrunk_at = home_.runtime().now();
-            journal.shrink_tail(is_idle);
-            read_cache_.drop_stale();
-        }
+        if (!appended_since_tick_ && queue_.empty()) journal.trim();
+        read_cache_.drop_stale();
         appended_since_tick_ = false;
         const bool full = journal.wants_full_flush();
+        const uint64_t forgotten = forgotten_through_;
         const Status done = co_await checkpoint(full);
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         // Whoever is pressed asks for the next one at once: not on a full disk.
         if (!done) (void)co_await home_.rest(home_.settings().disk_interval);
+        // Nor while a deletion, move or cleaning holds the journal back, which no checkpoint can change.
+        if (done && forgotten == forgotten_through_ && journal.wants_checkpoint())
+            (void)co_await home_.rest(kBlockedRetryInterval, home_.capacity_changed());
         home_.capacity_changed().notify_all();
     }
 }
@@ -194,8 +195,9 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     // Of many logs the file system writes everything in one sweep. Then each file is only asked
     // whether its bytes arrived, without a way to the disk; a second sweep takes the names.
     // Under a backlog each sync of a file takes long, and its log cannot write directly meanwhile.
-    const bool sweep =
-        found.logs > home_.settings().sync_all_above / (home_.journal().has_backlog() ? 16 : 1);
+    const size_t max_logs =
+        home_.settings().sync_all_above / (home_.journal().has_backlog() ? 16 : 1);
+    const bool sweep = found.logs > max_logs && space_.syncs_all_at_once();
     if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
     // A planted bug believes the sweep.
     if (!sweep || !home_.settings().faults.planted("believe-sync-all")) {

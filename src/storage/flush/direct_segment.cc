@@ -17,18 +17,6 @@ constexpr uint64_t kSpareReservations = 32;
 /// A reservation is this many times what the burst has written so far.
 constexpr uint64_t kReservationFactor = 4;
 
-/// The start of the run's first block, which has left memory, followed by `bytes`.
-Task<Result<Chain>> with_start_of_block(File& file, FlushRun run, Chain bytes) {
-    const BlockRef block = make_block(kDirectAlignment, kDirectAlignment);
-    CO_TRY(const size_t got, co_await file.read(run.begin, kDirectAlignment, block));
-    if (got < run.base - run.begin)
-        co_return fail(ErrorCode::io_error,
-                       "a segment file is shorter than what was written to it");
-    Chain whole(Buffer{block, 0, run.base - run.begin});
-    for (const Buffer& piece : bytes.pieces()) whole.append(piece);
-    co_return whole;
-}
-
 }  // namespace
 
 bool DirectSegment::is_ready() const {
@@ -114,13 +102,9 @@ Task<Status> DirectSegment::open() {
     const bool has_its_name =
         log_.identity().path == join_path(directory.path(), log_.identity().directory_name);
     if (!log_.effects().empty() || !segment->file().exists() || !has_its_name) co_return Status();
-    const OpenOptions options{.write = true, .direct = true, .lane = IoLane::commit};
+    const OpenOptions options{.write = true, .lane = IoLane::commit};
     auto opened = co_await directory.files().open(segment->log_path(), options);
     if (!opened) co_return Status();  // The journal takes its batches.
-    if (!(*opened)->is_direct()) {
-        directory.found_no_direct();
-        co_return Status();
-    }
     if (!is_open() || open_->segment != segment) {
         if (!directory.settings().faults.planted("direct-write-before-name")) {
             Status named = co_await directory.files().sync_directory(log_.identity().path);
@@ -135,18 +119,13 @@ Task<Status> DirectSegment::open() {
 }
 
 Task<Status> DirectSegment::write(std::shared_ptr<File> file, FlushRun run, Chain bytes) {
-    if (run.base > run.begin) {
-        CO_TRY(bytes, co_await with_start_of_block(*file, run, std::move(bytes)));
-    }
     if (can_reserve_ && run.end > open_->segment->file().reserved_end()) {
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
     open_->burst_bytes += run.size();
     const bool syncs = !log_.directory().settings().faults.planted("journal-outruns-segment");
-    const Status written =
-        co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes), syncs);
-    if (!file->is_direct()) log_.directory().found_no_direct();
-    co_return written;
+    co_return co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes),
+                                                             syncs);
 }
 
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // DirectSegment: the active segment of one log while journal groups write to it directly (direct_writer.h).
+// "Direct" means past the journal. Like every other write of a segment, these go through the page cache.
 //
 // Invariants, for every direct write:
 //  - The names of the segment and of its folder are durable, since replay has no bytes to make them again from.

@@ -21,8 +21,7 @@ constexpr size_t kMaxBacklogGroups = 16;
 std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t durable_file) {
     CHECK(chosen_.empty(), "the previous group is finished");
     const StorageSettings& settings = directory_.settings();
-    if (!settings.direct_write_min_bytes || !directory_.takes_direct() || directory_.is_ending())
-        return {};
+    if (!settings.direct_write_min_bytes || directory_.is_ending()) return {};
     const Journal& journal = directory_.journal();
     const bool is_wanted = !settings.follows_device || journal.has_backlog() ||
                            (group.has_relaxed && !group.has_synced);
@@ -57,7 +56,7 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
         if (is_recurring || directory_.journal().has_backlog()) request_preparation(log);
         return;
     }
-    const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
+    const std::optional<FlushRun> run = log.state().flush().run_through(*group_);
     const bool is_current =
         run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
         run->size() <= kMaxBacklogGroups * mark.bytes + directory_.settings().flush_piece_bytes;
@@ -95,12 +94,8 @@ Task<Status> DirectWriter::write() {
     for (const Chosen& one : chosen_) {
         const Status& result = one.result;
         if (result) continue;
-        const ErrorCode code = result.error().code;
-        if (code == ErrorCode::invalid_argument) {
-            directory_.found_no_direct();
-        } else if (code != ErrorCode::no_space) {
+        if (result.error().code != ErrorCode::no_space)
             co_return fail(ErrorCode::io_error, result.error().detail);
-        }
         worst = result;
     }
     co_return worst;

@@ -67,7 +67,7 @@ Instant Flusher::next_due_time() const {
 void Flusher::note_work(LogFiles& log) {
     if (log.state().is_deleted()) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() && piece_debt_ < piece && !log.lists().is_ready_ &&
+    if (piece_debt_ < piece && !log.lists().is_ready_ &&
         log.state().flush().has_work(piece, log.state().ends().durable()) &&
         !yields_to_direct_write(log)) {
         piece_debt_ += piece * 3 / 4;
@@ -91,7 +91,7 @@ std::optional<Flusher::Turn> Flusher::next_turn() {
     credit_ -= std::min(credit_, round_bytes());
     const uint64_t instance = queue_.front().instance;
     queue_.pop_front();
-    return Turn{instance, due ? Depth::everything : Depth::large};
+    return Turn{instance, Depth::everything};
 }
 
 Task<> Flusher::run() {
@@ -142,14 +142,8 @@ Task<Status> Flusher::flush_log(Turn turn) {
     // Before and behind: a checkpoint that begins meanwhile counts the effects that are done, so it
     // has to sync them (it waits for the lane); what comes after is for the next one.
     log->folder().request_sync();
-    size_t least = 0;
-    const StorageSettings& settings = home_.settings();
-    if (turn.depth == Depth::pieces) least = settings.flush_piece_bytes;
-    if (turn.depth == Depth::large && home_.writes_direct() &&
-        log->queue().has_work(settings.direct_least_bytes)) {
-        least = settings.direct_least_bytes;
-    }
-    if (log->direct().needs_maintenance()) least = 0;
+    const bool is_partial = turn.depth == Depth::pieces && !log->direct().needs_maintenance();
+    const size_t least = is_partial ? home_.settings().flush_piece_bytes : 0;
     const bool may_yield = turn.depth != Depth::forced;
     Status done;
     while (done && log->queue().can_step(least) && !(may_yield && yields_to_direct_write(*log))) {

@@ -2,7 +2,7 @@
 // Flusher: when which log of one shard's directory brings its batches from journal memory into its
 // segment files. How is up to the log (log_lane.h).
 //
-// A log whose group became durable waits flush_delay for more bytes, or, where flushes are direct,
+// A log whose group became durable waits flush_delay for more bytes, or
 // until it has a whole piece; then one of a few workers runs its lane. When memory or the journal
 // runs short nobody waits. Shortly before that, logs are flushed in step with the journal, so that
 // commits never queue behind the flushes of all logs at once. Invariant: a log is at most once in each queue. It stops at the first
@@ -58,7 +58,6 @@ private:
         forced,  ///< everything, also what a direct write would take
         everything,
         pieces,  ///< what is whole pieces
-        large,   ///< what is worth a direct write; everything if nothing is
     };
     struct Turn {
         uint64_t instance = 0;

@@ -38,7 +38,6 @@ public:
 
     Task<Status> sync(SyncBy by) {
         CHECK(queue_.is_taken(), "nothing is written during a sync");
-        queue_.close_direct_file();  // An idle log holds no descriptor.
         return folder_.sync(by);
     }
 

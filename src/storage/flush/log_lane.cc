@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/flush/log_flush.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/state/log_sums.h"
@@ -10,7 +11,7 @@
 namespace ottla::storage {
 
 LogLane::LogLane(LogState& log, LogFolder& folder)
-    : log_(log), folder_(folder), turn_(log.directory().runtime(), 1), flush_(log) {}
+    : log_(log), folder_(folder), turn_(log.directory().runtime(), 1) {}
 
 bool LogLane::has_work(size_t least) const {
     if (!log_.effects().empty())
@@ -30,7 +31,7 @@ Task<Status> LogLane::run(size_t least) {
 Task<Status> LogLane::step() {
     CHECK(!log_.is_deleted(), "the files of a deleted log are not written");
     if (log_.effects().empty()) {
-        CO_TRY_STATUS(co_await flush_.flush_piece());
+        CO_TRY_STATUS(co_await flush_piece(log_));
         co_return co_await finish_segments();
     }
     FileEffect effect = log_.effects().take_first();
@@ -77,7 +78,6 @@ Task<Status> LogLane::perform(FileEffect& effect) {
 
 Task<Status> LogLane::truncate_files(FileEffect& effect) {
     CHECK(effect.segment != nullptr, "a truncation ends in a segment");
-    close_direct_file();
     for (auto& segment : effect.removed) CO_TRY_STATUS(co_await segment->remove_files());
     effect.removed.clear();
     folder_.names_changed();

@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "ottla/sync.h"
-#include "storage/flush/log_flush.h"
 #include "storage/flush/log_folder.h"
 #include "storage/state/file_effects.h"
 #include "storage/state/flush_state.h"
@@ -49,8 +48,6 @@ public:
                                   std::shared_ptr<Segment> fresh);
     /// Clean stop: what is missing of snapshot and indexes, to be synced.
     Task<Status> finish();
-    /// The second descriptor for writes past the page cache.
-    void close_direct_file() { flush_.close_direct_file(); }
 
 private:
     Task<Status> perform(FileEffect& effect);
@@ -63,7 +60,6 @@ private:
     LogState& log_;
     LogFolder& folder_;
     Budget turn_;
-    LogFlush flush_;
 };
 
 }  // namespace ottla::storage

@@ -14,7 +14,7 @@
 
 namespace ottla::storage {
 
-/// One log's direct write: from the start of a block of its segment to the end of its batches in the group.
+/// One log's direct write: from the end of its segment file to the end of its batches in the group.
 struct DirectRun {
     uint64_t instance = 0;
     uint32_t written_from = 0;
@@ -27,7 +27,7 @@ class DirectWrites {
 public:
     /// `durable_file`: the sequence of the journal file that holds the group before this one.
     virtual std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) = 0;
-    /// Writes and syncs the runs. After no_space or invalid_argument the journal takes the batches itself;
+    /// Writes and syncs the runs. After no_space the journal takes the batches itself;
     /// any other error is final.
     virtual Task<Status> write() = 0;
     /// `is_durable`: the runs and their journal entries are; else nothing of them counts.

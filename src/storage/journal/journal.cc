@@ -33,6 +33,9 @@ bool takes_next_group(const Chunk& chunk, size_t entry_bytes) {
     return rest >= kGroupHeaderBytes + entry_bytes && rest * 3 * chunk.groups.size() >= chunk.used;
 }
 
+/// Of a batch; a declaration may come with it.
+size_t entry_size(size_t batch_bytes) { return kAppendHeaderBytes + batch_bytes + 1024; }
+
 /// Zeros up to the next whole block; returns where that is.
 size_t pad_to_block(std::byte* group, size_t size) {
     const size_t padded = round_up_to_block(size);
@@ -103,41 +106,6 @@ size_t Journal::chunk_size_for(size_t entry_bytes) const {
     return std::max(usual, round_up_to_block(kGroupHeaderBytes + entry_bytes));
 }
 
-size_t Journal::max_append_size(size_t batch_bytes) const {
-    const bool is_aligned = batch_bytes >= settings_.aligned_batch_min_bytes;
-    return kAppendHeaderBytes + batch_bytes + (is_aligned ? kDirectAlignment : 0);
-}
-
-/// Of a batch; a declaration may come with it.
-size_t Journal::entry_size(size_t batch_bytes) const { return max_append_size(batch_bytes) + 1024; }
-
-/// The last chunk may get more groups.
-size_t Journal::pinned_bytes() {
-    while (done_chunks_ + 1 < chunks_.size() && chunks_[done_chunks_]->is_done()) {
-        done_chunk_bytes_ += chunks_[done_chunks_++]->capacity;
-    }
-    return memory_bytes_ - done_chunk_bytes_;
-}
-
-size_t Journal::evict_for(size_t added) {
-    for (; !chunks_.empty(); evict_front()) {
-        const size_t extra = tail_policy_.extra_bytes(*chunks_.front(), runtime_.now());
-        if (memory_bytes_ + added <= settings_.chunk_budget_bytes + extra || !may_evict_front())
-            return extra;
-    }
-    return 0;
-}
-
-void Journal::shrink_tail(bool is_idle) {
-    tail_policy_.decay(is_idle);
-    if (evict_for(0) != 0 || !is_idle) return;
-    // A tail that may not grow beyond the budget keeps records for consumers too.
-    const auto is_wanted = [now = runtime_.now()](const std::unique_ptr<Chunk>& chunk) {
-        return chunk->wanted_bytes != 0 && now - chunk->begun < TailPolicy::kRetention;
-    };
-    if (std::ranges::none_of(chunks_, is_wanted)) trim();
-}
-
 bool Journal::may_evict_front() const {
     if (chunks_.empty()) return false;
     const Chunk& front = *chunks_.front();
@@ -165,9 +133,9 @@ bool Journal::fits_within(size_t bytes, size_t extra_memory) {
     if (open_ != nullptr && open_->chunk->capacity - open_->end >= entry) return true;
     const size_t wanted = chunk_size_for(entry);
     const size_t budget = settings_.chunk_budget_bytes;
-    const size_t counted = evict_for(wanted) == 0 ? memory_bytes_ : pinned_bytes();
-    if (counted + wanted <= budget + extra_memory || chunks_.empty()) return true;
-    return chunks_.back()->is_done() && open_ == nullptr && counted == chunks_.back()->capacity;
+    while (memory_bytes_ + wanted > budget && may_evict_front()) evict_front();
+    if (memory_bytes_ + wanted <= budget + extra_memory || chunks_.empty()) return true;
+    return chunks_.size() == 1 && chunks_.back()->is_done() && open_ == nullptr;
 }
 
 bool Journal::has_file_for(size_t entry_bytes) const {
@@ -227,11 +195,6 @@ void Journal::evict_front() {
         for (const GroupMark& mark : group->marks) listener_.chunk_evicted(mark.instance, chunk);
     }
     memory_bytes_ -= chunk.capacity;
-    tail_policy_.note_evicted(chunk);
-    if (done_chunks_ > 0) {
-        --done_chunks_;
-        done_chunk_bytes_ -= chunk.capacity;
-    }
     const bool reusable = chunk.capacity <= settings_.chunk_bytes && !chunk.block->is_shared();
     if (reusable && spare_.size() < kSpareBlocks) spare_.push_back(std::move(chunk.block));
     chunks_.pop_front();
@@ -292,13 +255,10 @@ Journal::Place Journal::add_append(uint64_t instance,
                                    Offset segment_base,
                                    uint64_t position,
                                    size_t batch_bytes) {
-    JournalGroup& group = open_group(max_append_size(batch_bytes));
+    JournalGroup& group = open_group(kAppendHeaderBytes + batch_bytes);
     std::byte* head = extend(group, kAppendHeaderBytes);
-    const bool is_aligned = batch_bytes >= settings_.aligned_batch_min_bytes;
-    const size_t padding = is_aligned ? (position - group.end) % kDirectAlignment : 0;
     write_append_header(std::span<std::byte, kAppendHeaderBytes>(head, kAppendHeaderBytes),
-                        instance, segment_base, position, batch_bytes, padding);
-    std::memset(extend(group, padding), 0, padding);
+                        instance, segment_base, position, batch_bytes);
     Place place;
     place.group = &group;
     place.offset_in_chunk = static_cast<uint32_t>(group.end);
@@ -505,10 +465,7 @@ Task<Result<size_t>> Journal::commit(JournalGroup& group, bool& is_direct) {
         is_direct = written.has_value();
         if (is_direct) co_return written;
         direct_.finish(false);
-        const ErrorCode code = written.error().code;
-        if (error_ || (code != ErrorCode::no_space && code != ErrorCode::invalid_argument)) {
-            co_return written;
-        }
+        if (error_ || written.error().code != ErrorCode::no_space) co_return written;
         // Nothing of the group was acknowledged, so it may be overwritten with all its batches.
     }
     co_return co_await write_when_possible(group, header);

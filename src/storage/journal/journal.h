@@ -37,7 +37,6 @@
 #include "storage/journal/journal_format.h"
 #include "storage/journal/journal_memory.h"
 #include "storage/journal/pending_writer.h"
-#include "storage/journal/tail_policy.h"
 #include "storage/journal/write_path.h"
 
 namespace ottla::storage {
@@ -99,8 +98,6 @@ public:
     /// Room for a batch; the caller fills it before anybody else runs, and marks the group. Counts
     /// one pending effect.
     Place add_append(uint64_t instance, Offset segment_base, uint64_t position, size_t batch_bytes);
-    /// The bytes that add_append takes at most.
-    [[nodiscard]] size_t max_append_size(size_t batch_bytes) const;
     /// Appends of so many bytes follow without waiting for anything, and should share a group. Until it is called
     /// with 0, the open group is not committed.
     void expect(size_t bytes);
@@ -177,9 +174,6 @@ public:
     /// Another shard or the flusher saw the directory fail.
     void fail_with(const Error& why);
 
-    [[nodiscard]] TailPolicy& tail_policy() { return tail_policy_; }
-    /// Called at intervals: gives up the memory that neither writes nor readers need any more.
-    void shrink_tail(bool is_idle);
     /// Gives up all memory that is not waiting for the disk.
     void trim();
     [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
@@ -200,16 +194,12 @@ private:
     Chunk& add_chunk(size_t at_least);
     void seal(JournalGroup& group);
     void evict_front();
-    /// Until `added` more bytes fit in the budget and what the TailPolicy allows. Returns that allowance.
-    size_t evict_for(size_t added);
     std::byte* extend(JournalGroup& group, size_t bytes);
     [[nodiscard]] bool may_evict_front() const;
     [[nodiscard]] size_t chunk_size_for(size_t entry_bytes) const;
-    [[nodiscard]] size_t entry_size(size_t batch_bytes) const;
     void advance_done();
     [[nodiscard]] bool has_file_for(size_t entry_bytes) const;
     Task<> run();
-    [[nodiscard]] size_t pinned_bytes();
     [[nodiscard]] GroupHeader header_of(JournalGroup& group) const;
     /// Each gives the bytes that the group takes in the journal file.
     Task<Result<size_t>> commit(JournalGroup& group, bool& is_direct);
@@ -242,10 +232,6 @@ private:
     std::deque<std::unique_ptr<Chunk>> chunks_;
     std::vector<BlockRef> spare_;
     size_t memory_bytes_ = 0;
-    /// Chunks at the front that are known to be done.
-    size_t done_chunks_ = 0;
-    size_t done_chunk_bytes_ = 0;
-    TailPolicy tail_policy_{settings_};
     /// Where a group with direct runs is put together.
     BlockRef image_;
     /// Of groups after synced_through_, what went directly to segments.

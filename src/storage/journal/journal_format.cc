@@ -186,15 +186,13 @@ void write_append_header(std::span<std::byte, kAppendHeaderBytes> at,
                          uint64_t instance,
                          Offset segment_base,
                          uint64_t position,
-                         size_t batch_bytes,
-                         size_t padding) {
+                         size_t batch_bytes) {
     std::memset(at.data(), 0, at.size());
     store_be(at.data(), static_cast<uint8_t>(EntryKind::append));
-    store_be(at.data() + 4, static_cast<uint32_t>(16 + padding + batch_bytes));
+    store_be(at.data() + 4, static_cast<uint32_t>(16 + batch_bytes));
     store_be(at.data() + 8, instance);
     store_be(at.data() + 16, segment_base.value());
     store_be(at.data() + 24, static_cast<uint32_t>(position));
-    store_be(at.data() + 28, static_cast<uint32_t>(padding));
 }
 
 Result<std::optional<JournalEntry>> EntryCursor::next() {

@@ -40,7 +40,7 @@
 //               lie in the segment from `position` on, and the write covered `written from` to
 //               `written to`. `rest` is what follows that, and is empty since 0.4.0. The CRC-32C covers the batches.
 //
-// Version 1 has no intent and direct entries and no padding.
+// Version 1 has no intent and direct entries. Only releases 0.2.0 to 0.4.0 write padding.
 // All numbers are big-endian. Every size is checked before use; errors are `corrupt`.
 // pure
 #pragma once
@@ -151,8 +151,7 @@ void write_append_header(std::span<std::byte, kAppendHeaderBytes> at,
                          uint64_t instance,
                          Offset segment_base,
                          uint64_t position,
-                         size_t batch_bytes,
-                         size_t padding = 0);
+                         size_t batch_bytes);
 
 /// Walks the entries of one intact group.
 class EntryCursor {

@@ -5,8 +5,8 @@
 //   chunk   | group header | entries ... | pad | group header | entries ... |    4 KiB aligned
 //             `-------- one journal group -------'
 //
-// The layout is that of the file, so a group without direct writes is written from where it was built. A large
-// batch lies at its position in the segment modulo the block size, so it is written there without a copy. Invariants: bytes
+// The layout is that of the file, so a group without direct writes is written from where it was built.
+// Invariants: bytes
 // of a batch do not change once append returned; a chunk is given up only when all its groups are
 // synced and all their file effects are done, oldest first; a chunk larger than usual holds one
 // oversized batch.
@@ -78,8 +78,6 @@ struct Chunk {
     size_t capacity = 0;
     size_t used = 0;  ///< behind the last sealed group
     Instant begun{};
-    /// Of its batches that consumers are likely to fetch (tail_policy.h).
-    size_t wanted_bytes = 0;
     std::vector<std::unique_ptr<JournalGroup>> groups;
 
     [[nodiscard]] bool is_done() const {

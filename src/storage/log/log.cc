@@ -188,8 +188,6 @@ void Log::prefetch_cold(Offset from, size_t max_bytes, Offset upper, ReadUse use
     instance_->reader().prefetch({from, upper, max_bytes, true, use == ReadUse::fetch_unread});
 }
 
-void Log::note_consumer() { instance_->state().note_consumer(); }
-
 Task<Result<std::vector<AbortedTransaction>>> Log::aborted_transactions(Offset from, Offset to) {
     co_return co_await instance_->reader().aborted_transactions(from, to);
 }

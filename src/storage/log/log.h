@@ -109,8 +109,6 @@ public:
     [[nodiscard]] bool is_cold(Offset from) const;
     /// A hint that a fetch is about to call read_cold with these arguments, so the disk can start.
     void prefetch_cold(Offset from, size_t max_bytes, Offset upper, ReadUse use);
-    /// A consumer has fetched, so the next records stay in memory longer (tail_policy.h).
-    void note_consumer();
 
     /// Of the batches behind `from` that end at or before `to`. The largest number if some of them are
     /// not in memory any more: so many that nobody counts them.

@@ -378,7 +378,6 @@ Task<Status> LogMove::take_over() {
     const std::string name = log_directory_name(log_.name());
     const std::string path = join_path(own.directory().path(), name);
     CO_TRY_STATUS(co_await own.files().queue().take());
-    own.files().queue().close_direct_file();
     Status renamed = co_await files.rename(own.state().identity().path, path);
     while (!renamed && renamed.error().code == ErrorCode::no_space && !own.directory().error() &&
            stop_ == Stop::no) {

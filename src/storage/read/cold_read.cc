@@ -95,53 +95,21 @@ Task<Result<bool>> leads_right(const LogView& log,
 ColdRead::ColdRead(const ReadContext& log, const Wanted& wanted)
     : log_(log),
       wanted_(wanted),
-      earlier_(log.verified_ranges.find(
-          log.view.instance(), wanted.from, log.directory.runtime().now())),
       piece_bytes_(std::clamp(wanted.max_bytes, kLeastRead, kMostRead) + kLeastRead) {}
 
 void ColdRead::report_unreadable(const Error& why) const {
     const bool of_file = why.code == ErrorCode::kafka_storage_error ||
                          why.code == ErrorCode::io_error || why.code == ErrorCode::not_found;
     // Damage has been noted; what retention took meanwhile and a lost directory are other stories.
-    if (!of_file || !segment_ || !log_.view.holds(*segment_) || !log_.view.usable()) return;
+    if (!of_file || met_damage_ || !segment_ || !log_.view.holds(*segment_) || !log_.view.usable())
+        return;
     log_.damage.note_unreadable(*segment_, why);
-}
-
-bool ColdRead::is_current(const VerifiedRange& range) const {
-    return range.generation == log_.view.generation() ||
-           log_.directory.settings().faults.planted("keep-verified-range");
-}
-
-const VerifiedRange* ColdRead::find_reusable_range() {
-    if (!wanted_.can_send_file || !earlier_.containing) return nullptr;
-    const VerifiedRange& range = *earlier_.containing;
-    if (!range.is_cached || log_.directory.damage_counts().batches != 0 || !is_current(range)) {
-        return nullptr;
-    }
-    if (range.from != wanted_.from) {
-        wanted_.upper = std::min(wanted_.upper, range.next);
-        return nullptr;
-    }
-    return range.next <= wanted_.upper && range.bytes <= wanted_.max_bytes ? &range : nullptr;
-}
-
-Task<std::optional<LogSlice>> ColdRead::map_verified() {
-    const VerifiedRange* const found = find_reusable_range();
-    if (found == nullptr || !log_.view.usable() || wanted_.from < log_.view.start())
-        co_return std::nullopt;
-    const VerifiedRange& range = *found;
-    const SealedSegment segment = log_.view.segment(log_.view.index_of(range.segment_base));
-    const auto file = co_await segment.source()->local_file();
-    if (!file || !log_.view.usable() || !is_current(range)) co_return std::nullopt;
-    Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
-    if (!bytes) co_return std::nullopt;
-    co_return LogSlice{*std::move(bytes), range.next, false};
 }
 
 Task<Result<LogSlice>> ColdRead::run() {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
     fills_cache_ =
-        log_.verified_ranges.is_shared(log_.view.instance(), log_.directory.runtime().now());
+        log_.recent_reads.is_shared(log_.view.instance(), log_.directory.runtime().now());
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
         auto warm = log_.view.read_memory(wanted_);
@@ -182,7 +150,7 @@ Task<Result<LogSlice>> ColdRead::run() {
 Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     CHECK(placed_ && position_ + length <= segment_->size(), "a read stays within its segment");
     const auto walk = std::make_shared<CrcWalk>();
-    walk->fills_cache = fills_cache_;
+    if (fills_cache_) walk->cache_use = CacheUse::fill;
     Budget& buffers = log_.buffers;
     CO_TRY_STATUS(co_await buffers.take(static_cast<int64_t>(length)));
     auto reading = segment_->read(position_, length, walk);
@@ -193,17 +161,14 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     co_return bytes;
 }
 
-void ColdRead::note_verified(uint64_t position, size_t bytes, Offset next) {
-    if (bytes < log_.directory.settings().send_file_min_bytes) return;
-    const VerifiedRange range{.from = wanted_.from,
-                              .next = next,
-                              .segment_base = segment_->base(),
-                              .generation = generation_,
-                              .position = position,
-                              .bytes = bytes,
-                              .verified_at = log_.directory.runtime().now(),
-                              .is_cached = is_in_page_cache()};
-    log_.verified_ranges.add(log_.view.instance(), range);
+void ColdRead::note_verified(uint64_t begin, uint64_t end, Offset next, bool has_empty) {
+    if (end - begin < log_.directory.settings().send_file_min_bytes) return;
+    const Instant now = log_.directory.runtime().now();
+    log_.recent_reads.add(log_.view.instance(), wanted_.from,
+                          {next, segment_->base(), end, generation_, now, came_from_disk_});
+    SegmentFile* const file = segment_->source()->local_file();
+    const bool is_cached = !came_from_disk_ || fills_cache_;
+    if (file != nullptr && is_cached && !has_empty) file->trusted().add(begin, end, now);
 }
 
 Task<Status> ColdRead::find_place() {
@@ -237,12 +202,13 @@ void ColdRead::continue_earlier_read() {
     const LeaderEpochs* const epochs = log_.view.certain_epochs();
     if (segment_->checksums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from))
         return;
-    const std::optional<VerifiedRange>& earlier = earlier_.preceding;
+    const std::optional<RecentRead> earlier = log_.recent_reads.ending_at(
+        log_.view.instance(), wanted_.from, log_.directory.runtime().now());
     if (!earlier || earlier->generation != generation_ ||
         earlier->segment_base != segment_->base()) {
         return;
     }
-    position_ = earlier->position + earlier->bytes;
+    position_ = earlier->next_position;
     piece_bytes_ = std::clamp(wanted_.max_bytes, kLeastRead, kMostRead);  // Nothing is skipped.
     floor_ = wanted_.from;
     entry_.reset();
@@ -313,9 +279,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_->source(), wrong_entry(*entry_));
-        // A verified range may be sent unread, but consumers must not get empty batches.
-        if (!piece.has_empty)
-            note_verified(position_ + piece.begin, piece.end - piece.begin, piece.next);
+        note_verified(position_ + piece.begin, position_ + piece.end, piece.next, piece.has_empty);
         co_return slice_of(bytes, piece, wanted_);
     }
     // Only batches before `from`, or the wanted one is cut or damaged: on from there.
@@ -363,6 +327,7 @@ void ColdRead::check_doubt(const PieceVerdict& verdict) {
 }
 
 Task<Status> ColdRead::pass_damage(std::string why, std::optional<uint64_t> ends_at) {
+    met_damage_ = true;
     FoundDamage found{position_, ends_at, floor_, std::move(why)};
     auto passing = log_.damage.note(*segment_, std::move(found));
     CO_TRY(const DamagedRange damaged, co_await std::move(passing));

@@ -13,7 +13,6 @@
 #include <optional>
 
 #include "storage/read/read_context.h"
-#include "storage/read/verified_ranges.h"
 #include "storage/segment/piece_check.h"
 
 namespace ottla::storage {
@@ -27,33 +26,25 @@ LogSlice select_batches(const Buffer& batches, const Wanted& wanted);
 class ColdRead {
 public:
     ColdRead(const ReadContext& log, const Wanted& wanted);
-    /// For a consumer that can use sendfile, before `run`: the verified range that starts where it wants to, if that
-    /// fits and is cached. If the consumer is inside a range, `run` ends with it, so that the next read starts with
-    /// the next range.
-    Task<std::optional<LogSlice>> map_verified();
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
     /// The last piece was not in the page cache before.
     [[nodiscard]] bool came_from_disk() const { return came_from_disk_; }
-    [[nodiscard]] bool is_in_page_cache() const { return !came_from_disk_ || fills_cache_; }
 
 private:
-    const VerifiedRange* find_reusable_range();
     Task<Status> find_place();
     /// To where the sums of the segment, if it needs any, can be compared.
     void step_back_to_chunk();
-    /// To the end of a verified range, if the wanted batch follows it.
+    /// To the end of a recent read, if the wanted batch follows it.
     void continue_earlier_read();
     Task<Status> next_segment();
     [[nodiscard]] PieceVerdict check(std::span<const std::byte> bytes, uint64_t room) const;
     [[nodiscard]] PieceRules rules(uint64_t room) const;
     /// From where the next piece begins.
     Task<Result<Buffer>> read_piece(size_t length);
-    /// The slice that is returned has `bytes` at `position` of its segment, and ends before offset `next`.
-    void note_verified(uint64_t position, size_t bytes, Offset next);
-    /// No truncation or cleaning has changed the segments since it was verified.
-    [[nodiscard]] bool is_current(const VerifiedRange& range) const;
+    /// The slice that is returned lies at [begin, end) of its segment, and ends before offset `next`.
+    void note_verified(uint64_t begin, uint64_t end, Offset next, bool has_empty);
     /// The answer, or nothing: another piece has to be read.
     Task<Result<std::optional<LogSlice>>> take(Buffer bytes, uint64_t room, bool whole);
     /// The place where an index led is no batch, or not the one: from an earlier one.
@@ -62,9 +53,7 @@ private:
     Task<Status> pass_damage(std::string why, std::optional<uint64_t> ends_at);
 
     const ReadContext& log_;
-    Wanted wanted_;
-    /// What earlier reads have verified around `wanted_.from`.
-    const VerifiedRanges::Found earlier_;
+    const Wanted wanted_;
     bool placed_ = false;
     uint64_t generation_ = 0;
     size_t index_ = 0;
@@ -75,13 +64,14 @@ private:
     /// Of the piece that was read last.
     size_t crc_checked_ = 0;
     bool came_from_disk_ = false;
-    /// The log is shared (verified_ranges.h).
+    /// The log is shared (recent_reads.h).
     bool fills_cache_ = false;
     Offset floor_{0};
     size_t piece_bytes_ = 0;
     /// Where an index led to; with `doubted_` it is on trial.
     std::optional<OffsetIndex::Entry> entry_;
     bool doubted_ = false;
+    bool met_damage_ = false;
     /// ... and this one, before it, is where the search began instead.
     std::optional<OffsetIndex::Entry> start_;
 };

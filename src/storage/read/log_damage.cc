@@ -136,9 +136,12 @@ Task<Result<Buffer>> SoundWalk::next() {
         rules.room = segment_.size() - next_position_;
         rules.epochs = log_.certain_epochs();
         const size_t asked = std::min<uint64_t>(length, rules.room);
-        auto read = co_await segment_.read(next_position_, asked);
+        const auto walk = std::make_shared<CrcWalk>();
+        walk->cache_use = cache_use_;
+        auto read = co_await segment_.read(next_position_, asked, walk);
         CO_TRY_STATUS(check_not_truncated());
         CO_TRY(Buffer bytes, std::move(read));
+        rules.crc_checked = walk->checked();
         PieceVerdict verdict = check_piece(bytes.span(), rules);
         if (bytes.size() < asked && !verdict.damage)
             verdict.damage = "the file is shorter than expected";
@@ -202,6 +205,10 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     DamagedRange range{segment.source(), segment.log_path(), found.position,      next.position,
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
+    if (log_.has_unsynced_below(range.end) &&
+        !directory_.settings().faults.planted("lost-write-is-corruption")) {
+        co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
+    }
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
     if (ranges_.size() < kMostNotes) ranges_.push_back(range);
     directory_.report({Damage::Kind::batch, range.path, range.position, range.error().detail});

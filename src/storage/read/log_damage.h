@@ -60,7 +60,8 @@ public:
     [[nodiscard]] Offset behind(Offset offset) const;
 
     /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
-    /// truncated meanwhile.
+    /// truncated meanwhile. kafka_storage_error: the bytes are not synced yet, so a failed write-back may have lost them.
+    /// The next checkpoint then takes the directory offline, and the journal still has them.
     Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const SealedSegment& segment, const Error& why);
@@ -99,6 +100,8 @@ public:
         next_position_ = position;
         floor_ = last_sound_ = floor;
     }
+    /// The pieces come from the disk, even if the page cache has them.
+    void bypass_cache() { cache_use_ = CacheUse::none; }
     /// Nothing at the end.
     Task<Result<Buffer>> next();
     /// Where the piece that came last began.
@@ -126,6 +129,7 @@ private:
     Offset floor_{0};
     Offset last_sound_{0};
     std::optional<uint64_t> hole_;
+    CacheUse cache_use_ = CacheUse::existing;
     bool met_damage_ = false;
 };
 

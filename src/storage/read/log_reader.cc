@@ -59,26 +59,14 @@ LogReader::LogReader(DirectoryContext& directory,
                      IndexLoader& indexes,
                      Gate& users)
     : damage_(directory, view),
-      log_{directory, caches.verified_ranges, caches.buffers, view, indexes, damage_, users},
+      log_{directory, caches.recent_reads, caches.buffers, view, indexes, damage_, users},
       read_cache_(caches.read_cache) {}
-
-/// Records are taken to be of equal size.
-void LogReader::note_missed_tail(Offset from) const {
-    const std::optional<Offset> in_memory = log_.view.memory_start();
-    if (!in_memory || from >= *in_memory) return;
-    const auto held = static_cast<double>(log_.view.end() - *in_memory);
-    Journal& journal = log_.directory.journal();
-    journal.tail_policy().note_miss(journal.memory_bytes(),
-                                    static_cast<double>(log_.view.end() - from) / held);
-}
 
 Task<Result<LogSlice>> LogReader::read_cold(Wanted wanted, bool is_fetch) {
     CHECK(is_fetch || !wanted.can_send_file, "only a fetch leaves mapped bytes unread");
     const Gate::Pass pass = log_.users.enter();
-    if (is_fetch && log_.view.usable() && log_.view.is_cold(wanted.from)) {
-        note_missed_tail(wanted.from);
+    if (is_fetch && log_.view.usable() && log_.view.is_cold(wanted.from))
         co_return co_await read_cache_.read(log_, wanted);
-    }
     ColdRead reading(log_, wanted);
     auto slice = co_await reading.run();
     if (!slice) reading.report_unreadable(slice.error());

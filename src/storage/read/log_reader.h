@@ -28,7 +28,7 @@ struct ReadCaches {
     }
 
     ReadCache read_cache;
-    VerifiedRanges verified_ranges;
+    RecentReads recent_reads;
     Budget buffers;
 };
 
@@ -43,7 +43,7 @@ public:
     LogReader(const LogReader&) = delete;
     LogReader& operator=(const LogReader&) = delete;
 
-    /// `is_fetch`: the read goes through the ReadCache, and the journal's cache may grow for this reader.
+    /// `is_fetch`: the read goes through the ReadCache.
     Task<Result<LogSlice>> read_cold(Wanted wanted, bool is_fetch);
     void prefetch(const Wanted& wanted);
     /// Visits the batches of [from, end), in segments and in memory, and passes over corrupt ones.
@@ -66,7 +66,6 @@ public:
 private:
     Task<Result<LogSlice>> read_any(Offset from);
     Task<Result<Offset>> search_start(WallTime at);
-    void note_missed_tail(Offset from) const;
 
     LogDamage damage_;
     const ReadContext log_;

@@ -23,7 +23,7 @@ struct LogSlice {
 /// Whom a read from segment files is for.
 enum class ReadUse : uint8_t {
     internal,
-    fetch,  ///< the next records are read ahead, and the hot tail may grow for this reader
+    fetch,  ///< the next records are read ahead
     /// The same, and the bytes go unread to a plaintext socket, so they may be a File::map_cached.
     fetch_unread,
 };

@@ -5,6 +5,7 @@
 // segments and positions that it has seen are still those of the log.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -30,6 +31,11 @@ public:
     [[nodiscard]] Status usable() const { return log_.usable(); }
     [[nodiscard]] Offset start() const { return log_.ends().start(); }
     [[nodiscard]] Offset end() const { return log_.ends().end(); }
+    [[nodiscard]] Offset synced() const { return log_.ends().synced(); }
+    /// This process has written records below `offset` to their file, and the checkpoint that syncs them is to come.
+    [[nodiscard]] bool has_unsynced_below(Offset offset) const {
+        return !log_.is_loading() && synced() < std::min(offset, log_.ends().flushed());
+    }
     /// The epochs that batches are checked against. Null if they may be wrong themselves.
     [[nodiscard]] const LeaderEpochs* certain_epochs() const { return log_.epochs().certain(); }
 

@@ -7,6 +7,7 @@
 
 #include "ottla/sync.h"
 #include "storage/read/cold_read.h"
+#include "storage/read/mapped_read.h"
 
 namespace ottla::storage {
 
@@ -14,14 +15,6 @@ namespace {
 
 /// Bounds the number of pieces.
 constexpr size_t kMinPieceCost = 64UZ * 1024;
-
-/// Returns what an earlier read has verified at `from`. If there is such a range, the log is being read again.
-std::optional<VerifiedRange> note_read(const ReadContext& log, Offset from) {
-    const Instant now = log.directory.runtime().now();
-    const auto earlier = log.verified_ranges.find(log.view.instance(), from, now).containing;
-    if (earlier) log.verified_ranges.note_reread(log.view.instance(), now);
-    return earlier;
-}
 
 }  // namespace
 
@@ -36,7 +29,6 @@ struct ReadCache::Piece {
         }
         generation = log.view.generation();
         came_from_disk = reading.came_from_disk();
-        is_in_page_cache = reading.is_in_page_cache();
         is_done = true;
         done.notify_all();
     }
@@ -60,7 +52,6 @@ struct ReadCache::Piece {
     /// It is in `pieces_`. Fetches that already wait for a piece get it even if it is dropped.
     bool is_listed = true;
     bool came_from_disk = false;
-    bool is_in_page_cache = false;
 };
 
 ReadCache::PiecePtr ReadCache::find(const ReadContext& log, Offset from) {
@@ -100,15 +91,13 @@ void ReadCache::charge(Piece& piece, size_t early_bytes) {
 Task<Result<LogSlice>> ReadCache::read(const ReadContext& log, Wanted wanted) {
     const PiecePtr piece = find(log, wanted.from);
     if (!piece) co_return co_await read_missing(log, wanted);
-    // Readers that share a piece now will drift apart.
-    if (!piece->is_done && (piece->early_bytes == 0 || piece->done.has_waiters()))
-        log.verified_ranges.note_reread(log.view.instance(), directory_.runtime().now());
+    const bool has_other_reader =
+        !piece->is_done && (piece->early_bytes == 0 || piece->done.has_waiters());
     while (!piece->is_done) (void)co_await piece->done.wait();
-    std::optional<LogSlice> slice;
-    if (piece->is_in_page_cache) {
-        ColdRead reading(log, wanted);
-        slice = co_await reading.map_verified();
-    }
+    // Readers that share a piece now will drift apart.
+    if (has_other_reader && piece->came_from_disk)
+        log.recent_reads.note_shared(log.view.instance(), directory_.runtime().now());
+    std::optional<LogSlice> slice = co_await read_mapped(log, wanted);
     if (!piece->is_valid(log) || !log.view.usable() || wanted.from < log.view.start())
         co_return co_await read_missing(log, wanted);
     if (!slice) slice = select_batches(piece->batches, wanted);
@@ -117,10 +106,10 @@ Task<Result<LogSlice>> ReadCache::read(const ReadContext& log, Wanted wanted) {
 }
 
 Task<Result<LogSlice>> ReadCache::read_missing(const ReadContext& log, Wanted wanted) {
-    note_read(log, wanted.from);
-    ColdRead reading(log, wanted);
-    std::optional<LogSlice> mapped = co_await reading.map_verified();
+    log.recent_reads.note_fetch(log.view.instance(), wanted.from, directory_.runtime().now());
+    std::optional<LogSlice> mapped = co_await read_mapped(log, wanted);
     if (mapped) co_return *std::move(mapped);
+    ColdRead reading(log, wanted);
     const PiecePtr piece = add(log, wanted.from);
     Result<LogSlice> slice = co_await reading.run();
     piece->finish(log, reading, slice);
@@ -140,9 +129,9 @@ void ReadCache::advance(const ReadContext& log,
     if (next == wanted.from || next < piece.next) return;
     drop(piece);
     const bool is_sequential =
-        log.verified_ranges
-            .find(piece.start.instance, piece.start.offset, directory_.runtime().now())
-            .preceding.has_value();
+        log.recent_reads
+            .ending_at(piece.start.instance, piece.start.offset, directory_.runtime().now())
+            .has_value();
     if (!is_sequential || !piece.came_from_disk || next >= wanted.upper || !log.view.is_cold(next))
         return;
     // The rest of the budget is for the partitions of fetches that are already running.
@@ -156,9 +145,9 @@ void ReadCache::prefetch(const ReadContext& log, const Wanted& wanted) {
 void ReadCache::read_early(const ReadContext& log, const Wanted& wanted, size_t budget) {
     // A read may take a whole block of the pool, however little it returns.
     const size_t cost = std::max(wanted.max_bytes, kHugePageBytes);
-    if (early_bytes_ + cost > budget || find(log, wanted.from)) return;
-    const std::optional<VerifiedRange> earlier = note_read(log, wanted.from);
-    if (earlier && earlier->is_cached && wanted.can_send_file) return;
+    if (early_bytes_ + cost > budget || find(log, wanted.from) || is_likely_mapped(log, wanted))
+        return;
+    log.recent_reads.note_fetch(log.view.instance(), wanted.from, directory_.runtime().now());
     const PiecePtr piece = add(log, wanted.from);
     charge(*piece, cost);
     directory_.runtime().spawn(fill_early(log, wanted, piece));

@@ -2,7 +2,7 @@
 // ReadCache: the reads from segment files that fetches need, for all logs of a directory (docs/adr/0043). A piece is the
 // result of one ColdRead. Every fetch that wants it before it is used up shares it, cut to its own limits. A piece is read
 // early for the next fetch of a sequential reader, or for a later partition of a fetch, within read_ahead_bytes.
-// Nothing is kept after its use: records that are read again go to the page cache (verified_ranges.h).
+// Nothing is kept after its use: records that are read again go to the page cache (recent_reads.h).
 //
 // Invariants: a piece is served only in the generation of the log's segments in which it was read. A finished piece is
 // charged with the whole block that it holds, and dropped if that exceeds its budget. A read that a fetch starts for

@@ -5,13 +5,13 @@
 #include "storage/disk/directory_context.h"
 #include "storage/read/log_damage.h"
 #include "storage/read/log_view.h"
-#include "storage/read/verified_ranges.h"
+#include "storage/read/recent_reads.h"
 
 namespace ottla::storage {
 
 struct ReadContext {
     DirectoryContext& directory;
-    VerifiedRanges& verified_ranges;
+    RecentReads& recent_reads;
     /// StorageSettings::cold_read_bytes. Its holders wait for nothing but the disk.
     Budget& buffers;
     const LogView& view;

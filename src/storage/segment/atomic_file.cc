@@ -30,7 +30,10 @@ Task<Status> replace_file(FileSystem& files, std::string path, Buffer content) {
     co_return Status();
 }
 
-Task<Result<Buffer>> read_file(FileSystem& files, std::string path, uint64_t at_most) {
+Task<Result<Buffer>> read_file(FileSystem& files,
+                               std::string path,
+                               uint64_t at_most,
+                               CacheUse cache_use) {
     CO_TRY(std::unique_ptr<File> file, co_await files.open(path, OpenOptions{}));
     const uint64_t size = file->opened_size();
     if (size > at_most) {
@@ -40,7 +43,9 @@ Task<Result<Buffer>> read_file(FileSystem& files, std::string path, uint64_t at_
     }
     if (size == 0) co_return Buffer{};
     BlockRef block = make_block(size);
-    CO_TRY(const size_t got, co_await file->read(0, size, block));
+    const auto work = std::make_shared<ReadWork>();
+    work->cache_use = cache_use;
+    CO_TRY(const size_t got, co_await file->read(0, size, block, 0, work));
     co_return Buffer{std::move(block), 0, got};
 }
 

@@ -17,7 +17,10 @@ namespace ottla::storage {
 Task<Status> replace_file(FileSystem& files, std::string path, Buffer content);
 /// Creates or empties the file, writes and syncs it; its name is the caller's sync_directory.
 Task<Status> write_file(FileSystem& files, std::string path, Buffer content);
-Task<Result<Buffer>> read_file(FileSystem& files, std::string path, uint64_t at_most);
+Task<Result<Buffer>> read_file(FileSystem& files,
+                               std::string path,
+                               uint64_t at_most,
+                               CacheUse cache_use = CacheUse::existing);
 /// not_found is success.
 Task<Status> remove_file(FileSystem& files, std::string path);
 

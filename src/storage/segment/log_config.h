@@ -62,14 +62,9 @@ struct StorageSettings {
     /// Journal chunks of this shard: the hot tail. Appends are pushed back when it is full of
     /// unflushed bytes.
     size_t chunk_budget_bytes = 32UZ * 1024 * 1024;
-    /// For readers, the hot tail grows up to this size (tail_policy.h).
-    size_t max_tail_bytes = 0;
     size_t chunk_bytes = 1024UZ * 1024;
     /// A fixed commit window (commit_window.h). Nothing: it follows the disk, from a quarter of a chunk to a whole one.
     std::optional<size_t> commit_window_bytes;
-    /// From this size on, a batch is aligned with its position in the segment (journal_memory.h). That takes
-    /// half a block of padding on average.
-    size_t aligned_batch_min_bytes = 32UZ * 1024;
     /// A log with so many bytes in one journal group writes them to its segment instead (direct_writer.h).
     /// Nothing: never.
     std::optional<size_t> direct_write_min_bytes;
@@ -86,7 +81,7 @@ struct StorageSettings {
     size_t read_ahead_bytes = 0;
     /// Buffers of the segment reads that are in progress in one log directory. Further reads wait.
     size_t cold_read_bytes = 32UZ * 1024 * 1024;
-    /// A verified range of this size or more is sent from the page cache (verified_ranges.h).
+    /// Trusted records of this size or more are sent from the page cache (mapped_read.h).
     size_t send_file_min_bytes = 64UZ * 1024;
     /// The first journal file is small, so that a first start is instant; multiples of 4 KiB.
     uint64_t journal_first_file_bytes = 4ULL * 1024 * 1024;
@@ -103,11 +98,6 @@ struct StorageSettings {
     /// Flushes of different logs that may be on their way at once.
     size_t flush_lanes = 4;
     size_t flush_piece_bytes = 1024UZ * 1024;
-    /// Whether large flushes bypass the page cache (docs/adr/0050). A broker always asks for that, and
-    /// falls back to buffered flushes where the file system refuses.
-    bool direct_flush = false;
-    /// ... from so many bytes on: below, a write costs more than a page.
-    size_t direct_least_bytes = 128UZ * 1024;
     /// More dirty files than this are synced by one sync_all of the directory.
     size_t sync_all_above = 64;
     /// Segment files that stay open, of one log directory (open_files.h).

@@ -89,7 +89,7 @@ public:
                               std::shared_ptr<CrcWalk> walk = nullptr) override {
         return file_.read(position, length, std::move(walk));
     }
-    Task<Result<std::shared_ptr<File>>> local_file() override { return file_.open(false); }
+    [[nodiscard]] SegmentFile* local_file() override { return &file_; }
 
 private:
     Task<Result<IndexBytes>> read_indexes() override;

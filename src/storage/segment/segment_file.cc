@@ -80,16 +80,22 @@ Task<Result<Buffer>> SegmentFile::read(uint64_t position,
                                        std::shared_ptr<CrcWalk> walk) {
     CO_TRY(const std::shared_ptr<File> source, co_await open(false));
     const ReadPlace place = place_for(files_, position, length);
-    if (length <= kMaxInlineRead) {
+    const bool uses_cache = !walk || walk->cache_use != CacheUse::none;
+    if (length <= kMaxInlineRead && uses_cache) {
         auto cached = source->read_cached(position, {place.block->data() + place.begin, length});
         if (cached) co_return Buffer{place.block, place.begin, *cached};
         if (cached.error().code != ErrorCode::would_block)
             co_return std::unexpected(cached.error());
+        trusted_.forget_from(position);
     }
     if (walk) walk->expect(place.lead, length);
     auto reading = source->read(position - place.lead, place.whole, place.block,
-                                place.begin - place.lead, std::move(walk));
+                                place.begin - place.lead, walk);
     CO_TRY(const size_t got, co_await reading);
+    // A large read has no readahead, so a miss shows eviction only where bytes were ever trusted.
+    const bool has_missed = uses_cache && walk && walk->came_from_disk;
+    if (has_missed && trusted_.end_from(position, Instant()) > position)
+        trusted_.forget_from(position);
     const size_t wanted = std::clamp(got, place.lead, place.lead + length) - place.lead;
     co_return Buffer{place.block, place.begin, wanted};
 }
@@ -103,28 +109,12 @@ Task<Status> SegmentFile::write(uint64_t position, Chain bytes) {
     co_return Status();
 }
 
-Task<Status> SegmentFile::write_direct(std::shared_ptr<File> direct,
-                                       uint64_t position,
-                                       Chain bytes) {
-    // The descriptor that the next sync uses stays open, as for any other write.
-    CO_TRY([[maybe_unused]] const auto kept, co_await open(true));
-    file_.note_dirty();
-    const auto written = co_await direct->write_staged(position, std::move(bytes));
-    file_.note_dirty();
-    if (!written) co_return std::unexpected(written.error());
-    co_return Status();
-}
-
 Task<Status> SegmentFile::write_and_sync(std::shared_ptr<File> direct,
                                          uint64_t position,
                                          Chain bytes,
                                          bool syncs) {
-    if (const size_t rest = bytes.size() % kDirectAlignment; rest != 0) {
-        has_tail_ = true;
-        bytes.append(Buffer::copy_of(std::string(kDirectAlignment - rest, '\0')));
-    }
-    const FileOp::WriteMode mode{
-        .then_sync = syncs, .staged = true, .syncs_only_itself = syncs && !file_.is_dirty()};
+    const FileOp::WriteMode mode{.then_sync = syncs,
+                                 .syncs_only_itself = syncs && !file_.is_dirty()};
     const auto written = co_await direct->write(position, std::move(bytes), mode);
     if (written && syncs) {
         file_.note_synced();

@@ -17,6 +17,7 @@
 #include "storage/segment/crc_walk.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/open_files.h"
+#include "storage/segment/trusted_bytes.h"
 
 namespace ottla::storage {
 
@@ -44,12 +45,11 @@ public:
     void retire();
     [[nodiscard]] bool is_retired() const { return gone_; }
 
-    /// See SegmentSource::read. Small reads from the page cache do not wait.
+    /// See SegmentSource::read. Small reads from the page cache do not wait. One that misses the cache ends the
+    /// trust in all later bytes, because the kernel is evicting this file, and may read ahead.
     Task<Result<Buffer>> read(uint64_t position, size_t length, std::shared_ptr<CrcWalk> walk);
     Task<Status> write(uint64_t position, Chain bytes);
-    /// Writes whole blocks through `direct`, a descriptor of this file that bypasses the page cache.
-    Task<Status> write_direct(std::shared_ptr<File> direct, uint64_t position, Chain bytes);
-    /// The same, but it pads the last block with zeros, and the whole file is durable afterwards.
+    /// Writes through `direct`, another descriptor of this file. The whole file is durable afterwards.
     /// `syncs` is false only for a planted bug.
     Task<Status> write_and_sync(std::shared_ptr<File> direct,
                                 uint64_t position,
@@ -57,6 +57,8 @@ public:
                                 bool syncs);
     /// `was_served`: consumers may have fetched what is cut (File::truncate_mapped).
     Task<Status> truncate(uint64_t size, bool was_served = false);
+
+    [[nodiscard]] TrustedBytes& trusted() { return trusted_; }
 
     /// Reserves `bytes` in an empty file, or nothing if the disk lacks them.
     Task<Status> reserve(uint64_t bytes);
@@ -83,6 +85,7 @@ private:
     std::string extension_;
     const Offset base_;
     KeptFile file_;
+    TrustedBytes trusted_;
     uint64_t reserved_ = 0;
     uint64_t cuts_ = 0;
     bool has_file_ = false;

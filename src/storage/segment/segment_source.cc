@@ -3,10 +3,6 @@
 
 namespace ottla::storage {
 
-Task<Result<std::shared_ptr<File>>> SegmentSource::local_file() {
-    co_return fail(ErrorCode::not_found, log_path() + " is not a local file");
-}
-
 Task<Status> SegmentSource::load_indexes(std::optional<SegmentSums> checksums) {
     while (!indexes_.is_loaded()) {
         const uint64_t version = indexes_.version();

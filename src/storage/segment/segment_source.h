@@ -19,6 +19,8 @@
 
 namespace ottla::storage {
 
+class SegmentFile;
+
 class SegmentSource : public KeptIndexes {
 public:
     [[nodiscard]] Offset base() const { return indexes_.base(); }
@@ -29,8 +31,8 @@ public:
     virtual Task<Result<Buffer>> read(uint64_t position,
                                       size_t length,
                                       std::shared_ptr<CrcWalk> walk = nullptr) = 0;
-    /// For sendfile. not_found if the bytes are not in a local file.
-    virtual Task<Result<std::shared_ptr<File>>> local_file();
+    /// For sendfile. Null if the bytes are not in a local file.
+    [[nodiscard]] virtual SegmentFile* local_file() { return nullptr; }
 
     /// They stay loaded across a wait only under an IndexPin.
     [[nodiscard]] SegmentIndexes& indexes() { return indexes_; }

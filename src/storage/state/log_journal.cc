@@ -21,7 +21,7 @@ void LogJournal::declare(size_t bytes) {
 }
 
 Journal::Place LogJournal::add_append(const Segment& active, size_t bytes) {
-    declare(journal_.max_append_size(bytes));
+    declare(kAppendHeaderBytes + bytes);
     return journal_.add_append(identity_.instance, active.base(), active.size(), bytes);
 }
 

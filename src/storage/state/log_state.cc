@@ -196,8 +196,18 @@ void LogState::release_head() {
 void LogState::finish_run(const FlushRun& run) {
     const LogTail& tail = flush_.tail();
     const uint64_t end = flush_.finish(run);
-    for (uint64_t number = run.first; number < end; ++number) release(tail.at(number));
-    if (end > run.first) log_.ends.advance_flushed(tail.at(end - 1).last + 1);
+    if (end == run.first) return;
+    bool has_empty = false;
+    for (uint64_t number = run.first; number < end; ++number) {
+        has_empty = has_empty || tail.at(number).is_empty;
+        release(tail.at(number));
+    }
+    const TailBatch& last = tail.at(end - 1);
+    log_.ends.advance_flushed(last.last + 1);
+    TrustedBytes& trusted =
+        log_.segments[log_.segments.index_of(last.segment_base)]->file().trusted();
+    trusted.forget_from(run.begin);  // What a truncation has cut.
+    if (!has_empty) trusted.add(run.begin, last.position_end(), directory_.runtime().now());
 }
 
 void LogState::release(const TailBatch& batch) {
@@ -253,14 +263,6 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     return store(request, base, now, {.in_segment = reserved, .in_journal = from_reserve});
 }
 
-bool LogState::is_wanted(Offset base, size_t bytes) const {
-    if (bytes < TailPolicy::kMinBatchBytes) return false;
-    if (directory_.journal().latency() >= TailPolicy::kSlowDevice) return true;
-    if (!consumed_) return false;
-    const Offset memory_start = flush_.tail().empty() ? base : flush_.tail().front().base;
-    return consumed_->is_falling_behind(memory_start, base, directory_.runtime().now());
-}
-
 AppendResult LogState::store(const AppendRequest& request,
                              Offset base,
                              WallTime now,
@@ -273,8 +275,6 @@ AppendResult LogState::store(const AppendRequest& request,
     const Journal::Place place = journal_.add_append(segment, sent.size());
     if (reserved.in_journal) directory_.journal().charge_reserve(*place.group, sent.size());
     if (!leads) place.group->has_replicated = true;
-    if (is_wanted(base, sent.size()))
-        directory_.journal().tail_policy().note_wanted(*place.group->chunk, sent.size());
     std::memcpy(place.batch.data(), request.batch.data(), request.batch.size());
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 
@@ -286,7 +286,8 @@ AppendResult LogState::store(const AppendRequest& request,
                     static_cast<uint32_t>(stored.size()),
                     segment.base(),
                     static_cast<uint32_t>(segment.size()),
-                    reserved.in_segment};
+                    reserved.in_segment,
+                    stored.record_count() == 0};
     segment.active().note_append(stored);
     flush_.append(entry);
     space_.claim(disk_cost(entry.bytes, entry.reserved));

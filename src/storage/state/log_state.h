@@ -106,7 +106,6 @@ public:
     Result<AppendResult> append(const AppendRequest& request);
     void advance_durable(Offset end);
     void note_high_watermark(Offset high_watermark);
-    void note_consumer() { consumed_ = {directory_.runtime().now(), log_.ends.end()}; }
     /// Starts a new segment at `offset`, which becomes the log end.
     void roll_to(Offset offset);
     /// Of an emptied log: it continues at `offset`, without any producers.
@@ -178,8 +177,6 @@ private:
     };
 
     AppendResult store(const AppendRequest& request, Offset base, WallTime now, Reserved reserved);
-    /// Whether a batch that is appended at `base` should stay in memory for consumers.
-    [[nodiscard]] bool is_wanted(Offset base, size_t bytes) const;
     void roll_segment(Offset base);
     void journal_roll(Offset offset);
     JournalGroup& add_marked_entry(EntryKind kind, Offset offset);
@@ -193,7 +190,6 @@ private:
     Phase phase_ = Phase::loading;
     MoveRole move_role_ = MoveRole::none;
     bool is_swapping_ = false;
-    std::optional<CaughtUp> consumed_;
     LogContents log_;
     LogJournal journal_;
     FlushState flush_;

@@ -29,6 +29,8 @@ struct TailBatch {
     uint32_t position = 0;
     /// Its blocks were the file's when it was appended: it owes the disk less.
     bool reserved = false;
+    /// Compaction has left no record in it.
+    bool is_empty = false;
 
     [[nodiscard]] uint64_t position_end() const { return uint64_t{position} + bytes; }
 };

@@ -129,7 +129,7 @@ Task<> Scrubber::look_at(LogInstance& log, Offset base) {
 
 Task<Result<Buffer>> Scrubber::bytes_of(LogInstance& log, Offset base, std::string_view suffix) {
     const std::string path = log.state().path_of(offset_file_name(base, suffix));
-    auto bytes = co_await read_file(home_.files(), path, kMostIndex);
+    auto bytes = co_await read_file(home_.files(), path, kMostIndex, CacheUse::none);
     if (!bytes && is_rebuildable(bytes.error())) co_return Buffer{};
     co_return bytes;
 }
@@ -137,6 +137,7 @@ Task<Result<Buffer>> Scrubber::bytes_of(LogInstance& log, Offset base, std::stri
 Task<Status> Scrubber::read(LogInstance& log, std::shared_ptr<Segment> segment) {
     const Offset base = segment->base();
     SoundWalk walk = log.reader().walk(log.view().segment(log.view().index_of(base)));
+    walk.bypass_cache();
     const std::string folder = log.state().identity().path;
     // The files, whatever is in memory of them.
     CO_TRY(const Buffer offset_file, co_await bytes_of(log, base, kOffsetIndexSuffix));

@@ -7,7 +7,7 @@
 // noted in its log and told once; indexes are rebuilt. A pass begins ten minutes after the start,
 // at a log of chance, so that a broker which is often restarted gets everywhere in the end, and then
 // every ottla.scrub.interval.ms. It reads ottla.scrub.bytes.per.second at most, through the I/O
-// threads, and holds the shard for half a megabyte at a time.
+// threads, and always from the disk: the page cache may have a good copy of a bad sector.
 #pragma once
 
 #include <deque>

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Direct writes without staging, through io_uring and through threads; and sending from the page cache.
+// Direct writes, through io_uring and through threads; and sending from the page cache.
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include <thread>
 
-#include "io/block_alignment.h"
+#include "io/file_system_traits.h"
+#include "io/write_back.h"
 #include "tests/sim/random.h"
 #include "tests/unit/io/tcp_pair.h"
 
@@ -16,46 +19,23 @@ namespace ottla::io::test {
 
 namespace {
 
-/// Whole blocks in pieces of any size, of which every other lies at its position modulo the block size.
+/// A few aligned pieces of whole blocks.
 Chain scattered_blocks(uint32_t seed) {
     sim::Random random(seed);
     Chain bytes;
-    const size_t total = kDirectAlignment * (1 + random.next() % 60);
-    while (bytes.size() < total) {
-        const size_t size = std::min<size_t>(total - bytes.size(), 1 + random.next() % 40'000);
-        const size_t offset =
-            (bytes.size() + (random.next() % 2 == 0 ? 0 : random.next())) % kDirectAlignment;
-        const BlockRef block = make_block(offset + size, kDirectAlignment);
+    for (uint64_t pieces = random.between(1, 4); pieces > 0; --pieces) {
+        const size_t size = kDirectAlignment * random.between(1, 15);
+        const BlockRef block = make_block(size, kDirectAlignment);
         std::ranges::copy(pattern(size, static_cast<uint32_t>(random.next())).span(),
-                          block->data() + offset);
-        bytes.append(Buffer{block, offset, size});
+                          block->data());
+        bytes.append(Buffer{block, 0, size});
     }
     return bytes;
 }
 
-TEST(BlockAlignment, KeepsTheBytesAndAlignsEveryPiece) {
-    for (uint32_t seed = 1; seed <= 200; ++seed) {
-        const Chain bytes = scattered_blocks(seed);
-        const Chain aligned = align_to_blocks(bytes, bytes.size()).value_or(Chain());
-        ASSERT_EQ(aligned, bytes) << seed;
-        for (const Buffer& piece : aligned.pieces()) {
-            ASSERT_EQ(reinterpret_cast<uintptr_t>(piece.data()) % kDirectAlignment, 0U) << seed;
-            ASSERT_EQ(piece.size() % kDirectAlignment, 0U) << seed;
-        }
-    }
-}
-
-TEST(BlockAlignment, CopiesOnlyTheBlocksWherePlacedPiecesMeet) {
-    const BlockRef block = make_block(200'000, kDirectAlignment);
-    Chain bytes(Buffer{block, 0, 65'000});
-    bytes.append(Buffer{block, 65'000 + 2 * kDirectAlignment, 131'072 - 65'000});
-    EXPECT_TRUE(align_to_blocks(bytes, kDirectAlignment));
-    EXPECT_FALSE(align_to_blocks(bytes, kDirectAlignment - 1));
-}
-
 Task<Status> write_synced(File& file, uint64_t position, Chain bytes) {
     const size_t size = bytes.size();
-    const FileOp::WriteMode mode{.then_sync = true, .staged = true, .syncs_only_itself = true};
+    const FileOp::WriteMode mode{.then_sync = true, .syncs_only_itself = true};
     CO_TRY(const size_t written, co_await file.write(position, std::move(bytes), mode));
     EXPECT_EQ(written, size);
     co_return Status();
@@ -64,8 +44,11 @@ Task<Status> write_synced(File& file, uint64_t position, Chain bytes) {
 /// More at once than the ring has entries.
 Task<int> writes_at_once(Ports ports, std::string path) {
     const OpenOptions options{
-        .write = true, .create = true, .direct = true, .lane = IoLane::commit};
+        .write = true, .create = true, .direct = true, .lane = IoLane::journal};
     const auto file = (co_await ports.files.open(path, options)).value();
+    // The ring takes only writes within the file.
+    const auto allocated = co_await file->allocate(0, 150UZ * 60 * kDirectAlignment);
+    EXPECT_TRUE(allocated);
     Chain all;
     std::vector<Task<Status>> writes;
     for (uint32_t seed = 1; seed <= 150; ++seed) {
@@ -183,22 +166,20 @@ TEST(DirectIo, FilesAndMappedFilesStayWithinTheirBudgetsOfDescriptors) {
 
 Task<int> extends_without_fdatasync(Ports ports, std::string path) {
     const OpenOptions options{
-        .write = true, .create = true, .direct = true, .lane = IoLane::commit};
+        .write = true, .create = true, .direct = true, .lane = IoLane::journal};
     const auto file = (co_await ports.files.open(path, options)).value();
-    const auto written =
-        co_await file->write(0, pattern(kDirectAlignment, 1),
-                             {.then_sync = true, .staged = true, .syncs_only_itself = true});
-    EXPECT_FALSE(written);
+    const Status written = co_await write_synced(*file, 0, scattered_blocks(1));
+    EXPECT_EQ(written ? ErrorCode::none : written.error().code, ErrorCode::io_error);
     co_return 0;
 }
 
-TEST(DirectIo, ASyncedWriteThatExtendsItsFileDependsOnFdatasync) {
-    const TemporaryDirectory directory;
-    // The filter applies to this thread and those that it starts.
-    std::thread([&directory] {
+/// Runs `test` on a thread where the system call `number` fails with EIO, as it does on the threads that it starts.
+void with_failing_call(uint32_t number, Task<int> (*test)(Ports, std::string)) {
+    const TemporaryDirectory directory("/var/tmp");
+    std::thread([&] {
         std::array<sock_filter, 4> code = {{
             BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
-            BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fdatasync, 0, 1),
+            BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1),
             BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
             BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
         }};
@@ -206,8 +187,34 @@ TEST(DirectIo, ASyncedWriteThatExtendsItsFileDependsOnFdatasync) {
         ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
         if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) GTEST_SKIP();
         Process process;
-        process.run(extends_without_fdatasync(process.on(0), directory.file("log")));
+        process.run(test(process.on(0), directory.file("log")));
     }).join();
+}
+
+TEST(DirectIo, ASyncedWriteThatExtendsItsFileDependsOnFdatasync) {
+    with_failing_call(SYS_fdatasync, extends_without_fdatasync);
+}
+
+Task<int> loses_a_write_back(Ports ports, std::string path) {
+    const auto file = (co_await ports.files.open(path, {.write = true, .create = true})).value();
+    const auto unpaced = co_await file->write(0, pattern(kPacedWriteBytes, 1));
+    EXPECT_TRUE(unpaced) << "the device has no commits";
+    const auto committed =
+        co_await file->write(0, pattern(1, 1), {.then_sync = true, .syncs_only_itself = true});
+    EXPECT_TRUE(committed);
+    const auto paced = co_await file->write(0, pattern(kPacedWriteBytes, 1));
+    EXPECT_EQ(paced ? ErrorCode::none : paced.error().code, ErrorCode::io_error);
+    const auto synced = co_await file->sync();
+    EXPECT_FALSE(synced) << "the kernel tells a descriptor only once";
+    co_return 0;
+}
+
+TEST(WriteBack, AFailureThatAWriteHasSeenAlsoFailsTheNextSync) {
+    const int folder = ::open("/var/tmp", O_PATH | O_CLOEXEC);
+    const bool is_overlay = file_system_traits(folder).is_overlay;
+    ::close(folder);
+    if (is_overlay) GTEST_SKIP() << "overlayfs is paced with fdatasync";
+    with_failing_call(SYS_sync_file_range, loses_a_write_back);
 }
 
 /// The bytes and the end of the stream arrive with one edge.

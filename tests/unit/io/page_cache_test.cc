@@ -127,15 +127,12 @@ Task<int> passes_the_cache(FileSystem& files, std::string path) {
 TEST(PosixFile, ALargeColdReadGoesPastThePageCache) { on_a_new_file(passes_the_cache); }
 
 Task<int> fills_the_cache(FileSystem& files, std::string path) {
-    struct NoWork final : ReadWork {
-        void run(std::span<const std::byte> /*bytes*/) noexcept override {}
-    };
     const std::string bytes = pattern(kSize, 4);
     const auto file = co_await written(files, path, bytes);
     const Watcher watcher(path);
     const bool evicted = watcher.evict();
-    const auto work = std::make_shared<NoWork>();
-    work->fills_cache = true;
+    const auto work = std::make_shared<ReadWork>();
+    work->cache_use = CacheUse::fill;
     const BlockRef block = make_block(32 * kPage, kDirectAlignment);
     const auto got = co_await file->read(0, 32 * kPage, block, 0, work);
     EXPECT_EQ(as_text({block->data(), got.value_or(0)}), bytes.substr(0, 32 * kPage));

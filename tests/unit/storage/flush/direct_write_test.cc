@@ -167,14 +167,7 @@ bool starts_after_a_lone_direct_write(TestFaults faults) {
         writing.run_for(5ms);
     }
     writing.bench.disk().faults.slow_under = kDirectory + "/.ottla-journal";
-    // It ends with a block, so the segment holds the whole batch.
-    size_t bytes = kLarge;
-    const auto end_of = [&writing](size_t value_bytes) {
-        return writing.log->size_bytes() +
-               make_batch(writing.codecs, std::string(value_bytes, 'x')).size();
-    };
-    while (end_of(bytes) % kDirectAlignment != 0) ++bytes;
-    writing.send(bytes);
+    writing.send();
     writing.run_for(5ms);
     EXPECT_GE(writing.file_size(), writing.log->size_bytes());
     writing.power_cut(kNothingUnsynced);
@@ -294,6 +287,21 @@ TEST(DirectWrite, AFailedSyncOfTheSegmentAcknowledgesNothing) {
     EXPECT_EQ(writing.log->durable_end(), durable);
 }
 
+TEST(DirectWrite, WhatAFailedSyncLeftInThePageCacheIsWrittenAgainBeforeItIsServed) {
+    DirectWriting writing;
+    writing.write_until_direct();
+    writing.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = ".log"});
+    writing.write(1);
+    ASSERT_TRUE(writing.log->is_offline());
+    writing.kill();
+    writing.restart();
+    ASSERT_TRUE(writing.values(*writing.log) == writing.sent) << "the cache shows the last batch";
+    writing.power_cut(kNothingUnsynced);
+    writing.restart();
+    EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
+    EXPECT_EQ(writing.damage_reports, 0);
+}
+
 TEST(DirectWrite, ABusyLogReservesRoomAndAnIdleOneGivesItBack) {
     DirectWriting writing;
     writing.write(20);
@@ -327,7 +335,7 @@ TEST(DirectWrite, ALogThatWritesLessOftenThanTheJournalChangesFilesStaysDirect) 
     EXPECT_GT(writing.direct_bytes, before);
 }
 
-TEST(DirectWrite, ALogWhoseLastBlockHasLeftMemoryReadsItFromTheFile) {
+TEST(DirectWrite, ALogWhoseLastBatchHasLeftMemoryContinuesItsFile) {
     DirectWriting writing;
     writing.write_until_direct();
     write_elsewhere(writing);

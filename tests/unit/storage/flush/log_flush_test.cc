@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Flushes past the page cache: whole blocks while a log is busy, every byte when it rests or stops.
+// Flushes: whole pieces while a log is busy, every byte when it rests or stops.
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
@@ -11,7 +11,6 @@ namespace ottla::storage::test {
 namespace {
 
 using namespace std::chrono_literals;
-using sim::DirectIo;
 
 constexpr sim::Survival kNothing{.kind = sim::Survival::Kind::nothing, .per_million = 0};
 
@@ -19,10 +18,8 @@ const std::string kSegment = kDirectory + "/topic-0/" + offset_file_name(Offset{
 
 StorageSettings large_flushes() {
     StorageSettings settings = StoreBench::small_settings();
-    settings.direct_flush = true;
     settings.flush_delay = 10s;
     settings.flush_piece_bytes = 64UZ * 1024;
-    settings.direct_least_bytes = 16UZ * 1024;
     return settings;
 }
 
@@ -72,71 +69,33 @@ struct Flushing : StoreBench {
     std::vector<std::string> letters;
 };
 
-TEST(LogFlush, WholePiecesAreWrittenAtOnceUpToABlockTheRestWhenItIsTime) {
+TEST(LogFlush, WholePiecesAreWrittenAtOnceTheRestWhenItIsTime) {
     Flushing bench;
     bench.start();
     Log& log = bench.create("topic");
     bench.append_letters(log, 'a', 3, 30'000);
     bench.run_for(100ms);
-    EXPECT_EQ(bench.file_size(), bench.log_bytes(log) / kDirectAlignment * kDirectAlignment);
-    EXPECT_EQ(log.flushed_end(), Offset{2}) << "the third ends within a block";
-    bench.expect_all(log);
+    EXPECT_EQ(bench.file_size(), bench.log_bytes(log));
     bench.append_letters(log, 'b', 1, 100);
     bench.run_for(100ms);
-    EXPECT_EQ(log.flushed_end(), Offset{2}) << "too little for another write";
+    EXPECT_EQ(log.flushed_end(), Offset{3}) << "too little for another write";
+    bench.expect_all(log);
     bench.run_for(10s);
     EXPECT_EQ(log.flushed_end(), log.log_end()) << "flush_delay has passed";
-    EXPECT_EQ(bench.file_size(), bench.log_bytes(log));
-    bench.append_letters(log, 'c', 3, 30'000);
-    bench.run_for(100ms);
-    EXPECT_EQ(bench.file_size() % kDirectAlignment, 0U);
-    EXPECT_LT(bench.file_size(), bench.log_bytes(log));
-    bench.expect_all(log);
+    bench.append_letters(log, 'c', 1, 10);
+    const uint64_t bytes = bench.log_bytes(log);
+    bench.clean_stop();
+    EXPECT_EQ(bench.file_size(), bytes);
 }
 
-TEST(LogFlush, ACleanStopLeavesExactlyTheBatches) {
-    for (const DirectIo direct : {DirectIo::taken, DirectIo::opened_buffered, DirectIo::refused}) {
-        SCOPED_TRACE(static_cast<int>(direct));
-        Flushing bench;
-        bench.bench.disk().faults.direct = direct;
-        bench.start();
-        Log& log = bench.create("topic");
-        bench.append_letters(log, 'a', 40, 9'000);
-        bench.append_letters(log, 'b', 1, 10);
-        const uint64_t bytes = bench.log_bytes(log);
-        bench.clean_stop();
-        EXPECT_EQ(bench.file_size(), bytes);
-        bench.start();
-        bench.expect_all(*bench.find("topic"));
-    }
-}
-
-TEST(LogFlush, ABatchOfWhichAPartIsWrittenMayBeTruncatedAway) {
-    Flushing bench;
-    bench.start();
-    Log& log = bench.create("topic");
-    bench.append_letters(log, 'a', 3, 30'000);
-    bench.run_for(100ms);
-    ASSERT_EQ(log.flushed_end(), Offset{2});
-    ASSERT_GT(bench.file_size(), 60'000U) << "and a part of the third";
-    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
-    bench.letters.pop_back();
-    bench.append_letters(log, 'z', 4, 20'000);
-    bench.run_for(100ms);
-    bench.expect_all(log);
-    ASSERT_TRUE(bench.bench.run(bench.store->checkpoint()));
-    bench.run_for(11s);
-    bench.expect_all_over_a_stop(log);
-}
-
-TEST(LogFlush, ATruncationBesideADirectWriteUndoesWhatItWritesBehind) {
+TEST(LogFlush, ATruncationBesideAWriteUndoesWhatItWritesBehind) {
     for (int events = 1; events < 40; ++events) {
         SCOPED_TRACE(events);
         Flushing bench;
         bench.start();
         Log& log = bench.create("topic");
         bench.append_letters(log, 'a', 3, 30'000);
-        // The direct write is somewhere on its way.
+        // The write is somewhere on its way.
         for (int i = 0; i < events; ++i) bench.bench.world.step();
         ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{1})));
         bench.letters.resize(1);
@@ -147,7 +106,7 @@ TEST(LogFlush, ATruncationBesideADirectWriteUndoesWhatItWritesBehind) {
     }
 }
 
-TEST(LogFlush, WhatIsAcknowledgedSurvivesAPowerCutWhereverTheBlocksWere) {
+TEST(LogFlush, WhatIsAcknowledgedSurvivesAPowerCutWhereverTheFlushWas) {
     for (int milliseconds = 0; milliseconds < 20; ++milliseconds) {
         SCOPED_TRACE(milliseconds);
         Flushing bench;
@@ -167,46 +126,17 @@ TEST(LogFlush, WhatIsAcknowledgedSurvivesAPowerCutWhereverTheBlocksWere) {
     }
 }
 
-TEST(LogFlush, WhatWaitsForItsBlockIsKeptByTheJournalOverACheckpoint) {
+TEST(LogFlush, WhatWaitsForItsFlushIsKeptByTheJournalOverACheckpoint) {
     Flushing bench;
     bench.start();
     Log& log = bench.create("topic");
-    bench.append_letters(log, 'a', 3, 30'000);
+    bench.append_letters(log, 'a', 4, 30'000);
     bench.run_for(100ms);
-    ASSERT_EQ(log.flushed_end(), Offset{2});
     ASSERT_TRUE(bench.bench.run(directory_of(log).checkpointer().checkpoint(false)));
-    ASSERT_EQ(log.synced_end(), Offset{2}) << "of the third there is a part, and it is synced";
+    ASSERT_EQ(log.synced_end(), Offset{3});
     bench.power_cut(kNothing);
     bench.start();
     bench.expect_all(*bench.find("topic"));
-}
-
-TEST(LogFlush, NobodyReadsAPartlyWrittenBatchFromItsFile) {
-    Flushing bench;
-    bench.start();
-    bench.append_letters(bench.create("topic"), 'a', 2, 1000);
-    bench.clean_stop();
-    bench.start();
-    // A leader's log was cleaned: offsets up to 1000 are nowhere.
-    Log& log = *bench.find("topic");
-    ASSERT_TRUE(log.instance().state().flush().tail().empty())
-        << "what was there is in files alone";
-    bench.append_at(log, Offset{1000}, std::string(90'000, 'z'));
-    bench.wait_until_durable(log);
-    bench.run_for(100ms);
-    ASSERT_EQ(log.flushed_end(), Offset{2});
-    ASSERT_GT(bench.file_size(), 80'000U) << "most of the batch";
-    const auto cold = bench.bench.run(log.read_cold(Offset{0}, 1'000'000, log.log_end(), true));
-    ASSERT_TRUE(cold) << cold.error().detail;
-    EXPECT_EQ(cold->next, Offset{2});
-    const Status cut = bench.bench.run(log.truncate_to(Offset{500}));
-    EXPECT_TRUE(cut) << "a part of a batch is no damage: " << cut.error().detail;
-    EXPECT_EQ(log.log_end(), Offset{500});
-    bench.append_letters(log, 'b', 1, 1000);
-    EXPECT_EQ(log.instance().directory().damage_counts().batches, 0U);
-    bench.run_for(11s);
-    EXPECT_EQ(bench.file_size(), bench.log_bytes(log));
-    bench.expect_all(log);
 }
 
 TEST(LogFlush, ATruncationToAnOffsetInFrontOfASegmentWithoutAFileCutsThatSegment) {
@@ -229,7 +159,7 @@ TEST(LogFlush, ATruncationToAnOffsetInFrontOfASegmentWithoutAFileCutsThatSegment
     bench.expect_all(log);
 }
 
-TEST(LogFlush, AFullDiskInTheMiddleOfADirectWriteLosesNothing) {
+TEST(LogFlush, AFullDiskInTheMiddleOfAWriteLosesNothing) {
     for (uint64_t pages = 1; pages < 40; pages += 3) {
         SCOPED_TRACE(pages);
         Flushing bench;
@@ -253,7 +183,7 @@ TEST(LogFlush, AFullDiskInTheMiddleOfADirectWriteLosesNothing) {
     }
 }
 
-TEST(LogFlush, AFailedDirectWriteAndAFailedSyncBehindItTakeTheDirectoryOffline) {
+TEST(LogFlush, AFailedWriteAndAFailedSyncBehindItTakeTheDirectoryOffline) {
     for (const bool sync : {false, true}) {
         SCOPED_TRACE(sync);
         Flushing bench;
@@ -273,13 +203,13 @@ TEST(LogFlush, AFailedDirectWriteAndAFailedSyncBehindItTakeTheDirectoryOffline) 
     }
 }
 
-TEST(LogFlush, ALogWhoseBlockWaitsMayRollLoseItsHeadOrGo) {
+TEST(LogFlush, ALogWhoseBatchesWaitMayRollLoseItsHeadOrGo) {
     Flushing bench;
     bench.start();
     Log& log = bench.create("topic");
-    bench.append_letters(log, 'a', 3, 30'000);
+    bench.append_letters(log, 'a', 3, 20'000);
     bench.run_for(100ms);
-    ASSERT_EQ(log.flushed_end(), Offset{2}) << "the third waits";
+    ASSERT_EQ(log.flushed_end(), Offset{0}) << "they are less than a piece";
     ASSERT_TRUE(log.roll());
     bench.append_letters(log, 'b', 3, 30'000);
     ASSERT_TRUE(log.delete_before(Offset{3}));
@@ -288,7 +218,7 @@ TEST(LogFlush, ALogWhoseBlockWaitsMayRollLoseItsHeadOrGo) {
     EXPECT_EQ(bench.values(log), std::vector(3, std::string(30'000, 'b')));
     bench.run_for(11s);
     EXPECT_EQ(log.flushed_end(), log.log_end());
-    bench.append_letters(log, 'c', 3, 30'000);
+    bench.append_letters(log, 'c', 4, 30'000);
     bench.run_for(100ms);
     ASSERT_LT(log.flushed_end(), log.log_end());
     ASSERT_TRUE(bench.bench.run(bench.store->delete_log(log)));
@@ -300,7 +230,7 @@ TEST(LogFlush, ALogWhoseBlockWaitsMayRollLoseItsHeadOrGo) {
     bench.expect_all(*bench.find("topic"));
 }
 
-TEST(LogFlush, SecondDescriptorsAreAmongTheOpenFiles) {
+TEST(LogFlush, FlushesStayWithinTheOpenFiles) {
     StorageSettings settings = large_flushes();
     settings.open_files = 6;
     settings.chunk_budget_bytes = 4UZ << 20U;
@@ -323,7 +253,7 @@ TEST(LogFlush, SecondDescriptorsAreAmongTheOpenFiles) {
         bench.append_letters(*log, 'a', 3, 30'000);
         for (int i = 0; i < 400; ++i) {
             bench.bench.world.step();
-            // What is in use may pass the bound: a file of every lane, and its second descriptor.
+            // What is in use may pass the bound: a file of every lane.
             ASSERT_LE(open.count(), settings.open_files + 2);
             ASSERT_LE(descriptors(), open.count() + settings.flush_lanes);
         }

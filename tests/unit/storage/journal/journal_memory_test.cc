@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where batches lie in journal memory, and which loads get huge pages for it.
+// Which loads get huge pages for journal memory.
 #include <gtest/gtest.h>
 
 #include "storage/log/log_instance.h"
@@ -35,14 +35,6 @@ struct JournalMemory : testing::Test, StoreBench {
 
     Log* log = nullptr;
 };
-
-TEST_F(JournalMemory, ALargeBatchHasTheSameBlockOffsetAsInItsSegment) {
-    for (size_t bytes = settings.aligned_batch_min_bytes; bytes < 70'000; bytes += 1237) {
-        commit(1, bytes % 1000, 0ms);
-        commit(1, bytes, 0ms);
-        EXPECT_EQ(last().in_chunk % kDirectAlignment, last().position % kDirectAlignment) << bytes;
-    }
-}
 
 TEST_F(JournalMemory, LargeGroupsAtAModerateRateGetHugePagesUntilTheJournalIsIdle) {
     EXPECT_EQ(commit(20, 64'000, 3ms), kHugePageBytes);

@@ -15,7 +15,6 @@ constexpr size_t kVolumeBytesPerSecond = 125'000'000;
 
 struct OnVolume : StoreBench {
     explicit OnVolume(size_t partitions, bool follows_device = true) : StoreBench(1, {}) {
-        settings.direct_flush = true;
         settings.direct_write_min_bytes = follows_device ? 24'000 : 49'152;
         settings.follows_device = follows_device;
         settings.direct_reserve_bytes = 0;

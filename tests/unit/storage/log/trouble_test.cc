@@ -187,6 +187,25 @@ TEST_F(FullJournal, At100PercentAppendsWaitUntilACheckpointMadeRoom) {
     EXPECT_EQ(bench.find("t")->log_end(), Offset{appended});
 }
 
+// The simulated world fails the test if its tasks loop while no time passes.
+TEST_F(FullJournal, WaitsWithoutLoopingForAnEffectThatNoCheckpointCanFinish) {
+    log->instance().files().queue().give_back();
+    // As that of a deletion, whose directory sync is slow.
+    JournalGroup& pending = log->instance().state().add_entry(EntryKind::log_start, Offset{0});
+    while (append()) ASSERT_LT(appended, 1000);
+    bool has_room = false;
+    const auto wait = [](LogStore& store, bool& done) -> Task<> {
+        co_await store.wait_for_room(kDirectory);
+        done = true;
+    };
+    bench.ports().runtime.spawn(wait(*bench.store, has_room));
+    bench.run_for(1s);
+    EXPECT_FALSE(has_room);
+    journal().effect_done(pending);
+    bench.run_for(50ms);
+    EXPECT_TRUE(has_room);
+}
+
 /// Two directories, one store.
 class SeveralDirectories : public testing::Test, public StoreBench {
 protected:

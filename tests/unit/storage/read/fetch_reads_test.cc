@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// What fetches get besides a cold read: the read cache, verified ranges, and a hot tail that grows.
-// covers storage/read/read_cache storage/journal/tail_policy
+// What fetches get besides a cold read: the read cache, and records that are sent from the page cache.
+// covers storage/read/read_cache storage/read/mapped_read storage/segment/trusted_bytes
 #include <gtest/gtest.h>
 
 #include <array>
 #include <vector>
 
+#include "base/crc32c.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/log/log_instance.h"
+#include "storage/read/mapped_read.h"
 #include "storage/segment/file_names.h"
 #include "tests/unit/storage/store_bench.h"
 
@@ -22,7 +24,6 @@ constexpr size_t kFetchBytes = 300'000;
 struct Fetching : StoreBench {
     explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes) {
         settings.read_ahead_bytes = read_ahead_bytes;
-        settings.max_tail_bytes = 8 * settings.chunk_budget_bytes;
         bench.disk().faults.cache_miss = 0;
         start();
         log = &create("topic");
@@ -35,6 +36,12 @@ struct Fetching : StoreBench {
             wait_until_durable(*log);
         }
     }
+    /// Afterwards nothing is in memory, and nothing is trusted.
+    void write_long_ago(int batches, size_t bytes = 30'000) {
+        write(batches, 'a', bytes);
+        run_for(TrustedBytes::kLifetime + 10s);
+    }
+    void damage_found(const Damage& /*damage*/) override { ++damage_reports; }
     LogSlice fetch(Offset from, ReadUse use = ReadUse::fetch_unread) {
         auto slice = bench.run(log->read_cold(from, kFetchBytes, log->log_end(), true, use));
         EXPECT_TRUE(slice);
@@ -48,12 +55,13 @@ struct Fetching : StoreBench {
     size_t cached_bytes() { return log->instance().reader().cache().memory_bytes(); }
 
     Log* log = nullptr;
+    int damage_reports = 0;
 };
 
 TEST(ReadAhead, StartsWithTheSecondSequentialReadAndServesTheThird) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const LogSlice first = fetching.fetch(Offset{0});
     const uint64_t one_read = fetching.bytes_read();
     fetching.run_for(10ms);
@@ -70,7 +78,7 @@ TEST(ReadAhead, StartsWithTheSecondSequentialReadAndServesTheThird) {
 TEST(ReadAhead, EndsWhereThePageCacheHasTheRecords) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const Offset third = fetching.fetch(fetching.fetch(Offset{0}).next).next;
     fetching.run_for(10ms);
     fetching.bench.disk().faults.cache_bypass = 0;
@@ -85,7 +93,7 @@ TEST(ReadAhead, EndsWhereThePageCacheHasTheRecords) {
 TEST(ReadAhead, APieceServesATlsConsumerToo) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const Offset third = fetching.fetch(fetching.fetch(Offset{0}).next).next;
     fetching.run_for(10ms);
     const uint64_t before = fetching.bytes_read();
@@ -96,7 +104,7 @@ TEST(ReadAhead, APieceServesATlsConsumerToo) {
 TEST(ReadAhead, WhatATruncationTookIsNotServed) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const Offset next = fetching.fetch(fetching.fetch(Offset{0}).next).next;
     fetching.run_for(10ms);
     ASSERT_TRUE(fetching.bench.run(fetching.log->truncate_to(next)));
@@ -112,8 +120,7 @@ struct ColdLog : Fetching {
 
     ColdLog() {
         bench.disk().faults.cache_bypass = 1'000'000;
-        write(300);
-        run_for(20s);
+        write_long_ago(300);
     }
 };
 
@@ -149,7 +156,7 @@ TEST(ReadCache, ConcurrentConsumersFillThePageCache) {
                                                 ReadUse::fetch_unread));
         next = cold.bench.run(when_all(runtime, std::move(reads))).front()->next;
         EXPECT_EQ(
-            log.reader().context().verified_ranges.is_shared(log.view().instance(), runtime.now()),
+            log.reader().context().recent_reads.is_shared(log.view().instance(), runtime.now()),
             consumers > 1);
     }
 }
@@ -197,31 +204,10 @@ TEST(ReadCache, PrefetchesWithinItsBudget) {
     EXPECT_GT(cold.bytes_read(), before);
 }
 
-TEST(VerifiedRanges, ARangeInThePageCacheIsReadOnceAMinute) {
-    Fetching fetching;
-    fetching.bench.disk().faults.cache_bypass = 0;
-    fetching.write(100);
-    const LogSlice first = fetching.fetch(Offset{0});
-    const uint64_t one_read = fetching.bytes_read();
-    const LogSlice again = fetching.fetch(Offset{0});
-    EXPECT_EQ(fetching.bytes_read(), one_read);
-    EXPECT_EQ(again.bytes, first.bytes);
-    EXPECT_EQ(again.next, first.next);
-    EXPECT_EQ(fetching.fetch(Offset{3}).next, first.next) << "a reader inside a range gets in step";
-
-    uint64_t before = fetching.bytes_read();
-    fetching.fetch(Offset{0}, ReadUse::fetch);
-    EXPECT_GT(fetching.bytes_read(), before) << "TLS needs the bytes in memory";
-    before = fetching.bytes_read();
-    fetching.run_for(VerifiedRanges::kLifetime);
-    fetching.fetch(Offset{0});
-    EXPECT_GT(fetching.bytes_read(), before);
-}
-
-TEST(VerifiedRanges, TheSecondConsumerFillsThePageCacheAndTheThirdIsServedFromIt) {
+TEST(RecentReads, TheSecondConsumerFillsThePageCacheAndTheThirdIsServedFromIt) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const LogSlice first = fetching.fetch(Offset{0});
     const uint64_t one_read = fetching.bytes_read();
     fetching.fetch(Offset{0});
@@ -230,10 +216,10 @@ TEST(VerifiedRanges, TheSecondConsumerFillsThePageCacheAndTheThirdIsServedFromIt
     EXPECT_EQ(fetching.bytes_read(), 2 * one_read);
 }
 
-TEST(VerifiedRanges, AConsumerThatIsFollowedFillsThePageCacheUntilItIsAloneAgain) {
+TEST(RecentReads, AConsumerThatIsFollowedFillsThePageCacheUntilItIsAloneAgain) {
     Fetching fetching(0);
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     const auto follower_reads_disk = [&fetching](Offset from) {
         const uint64_t before = fetching.bytes_read();
         fetching.fetch(from);
@@ -243,16 +229,16 @@ TEST(VerifiedRanges, AConsumerThatIsFollowedFillsThePageCacheUntilItIsAloneAgain
     EXPECT_TRUE(follower_reads_disk(Offset{0}));
     const Offset third = fetching.fetch(second).next;
     EXPECT_FALSE(follower_reads_disk(second));
-    fetching.run_for(VerifiedRanges::kSharedTime);
+    fetching.run_for(RecentReads::kSharedTime);
     fetching.fetch(third);
     EXPECT_TRUE(follower_reads_disk(third));
 }
 
-TEST(VerifiedRanges, ConsumersWithTlsFillThePageCacheAndInternalReadsDoNot) {
+TEST(RecentReads, ConsumersWithTlsFillThePageCacheAndInternalReadsDoNot) {
     for (const ReadUse use : {ReadUse::internal, ReadUse::fetch}) {
         Fetching fetching;
         fetching.bench.disk().faults.cache_bypass = 1'000'000;
-        fetching.write(100);
+        fetching.write_long_ago(100);
         fetching.fetch(Offset{0}, use);
         const uint64_t one_read = fetching.bytes_read();
         fetching.fetch(Offset{0}, use);
@@ -261,14 +247,13 @@ TEST(VerifiedRanges, ConsumersWithTlsFillThePageCacheAndInternalReadsDoNot) {
     }
 }
 
-TEST(VerifiedRanges, ASequentialReaderDoesNotReadItsLastBatchAgain) {
+TEST(RecentReads, ASequentialReaderDoesNotReadItsLastBatchAgain) {
     constexpr int kBatches = 20;
     constexpr size_t kBatchBytes = kFetchBytes - 20'000;
     for (const ReadUse use : {ReadUse::internal, ReadUse::fetch, ReadUse::fetch_unread}) {
         Fetching fetching;
         fetching.bench.disk().faults.cache_bypass = 1'000'000;
-        fetching.write(kBatches, 'a', kBatchBytes);
-        fetching.run_for(20s);
+        fetching.write_long_ago(kBatches, kBatchBytes);
         const uint64_t before = fetching.bytes_read();
         for (Offset next{0}; next < Offset{kBatches}; next = next + 1) {
             ASSERT_EQ(fetching.fetch(next, use).next, next + 1);
@@ -277,109 +262,182 @@ TEST(VerifiedRanges, ASequentialReaderDoesNotReadItsLastBatchAgain) {
     }
 }
 
-TEST(VerifiedRanges, ScansThatAreFarApartBypassThePageCache) {
+TEST(RecentReads, ScansThatAreFarApartBypassThePageCache) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
-    fetching.write(100);
+    fetching.write_long_ago(100);
     fetching.fetch(Offset{0});
-    fetching.run_for(VerifiedRanges::kLifetime);
+    fetching.run_for(RecentReads::kLifetime);
     fetching.fetch(Offset{0});
     const uint64_t before = fetching.bytes_read();
     fetching.fetch(Offset{0});
     EXPECT_GT(fetching.bytes_read(), before);
 }
 
-TEST(HotTail, KeepsRecentRecordsForAConsumerThatHasPaused) {
-    Fetching fetching;
-    const Journal& journal = fetching.log->instance().directory().journal();
-    fetching.log->note_consumer();
-    fetching.write(static_cast<int>(4 * fetching.settings.chunk_budget_bytes / 30'000));
-    fetching.run_for(TailPolicy::kRetention / 2);
-    EXPECT_FALSE(fetching.log->is_cold(Offset{0}));
-    fetching.write(300);
-    EXPECT_TRUE(fetching.log->is_cold(Offset{0}));
-    EXPECT_LE(journal.memory_bytes(), fetching.settings.max_tail_bytes);
-    fetching.run_for(TailPolicy::kRetention + 2 * fetching.settings.checkpoint_interval);
-    EXPECT_EQ(journal.memory_bytes(), 0U);
-
-    fetching.run_for(TailPolicy::kConsumerTimeout);
-    fetching.write(300);
-    EXPECT_LE(journal.memory_bytes(), fetching.settings.chunk_budget_bytes);
-}
-
-TEST(HotTail, KeepsRecentRecordsForANewConsumerIfTheDeviceIsSlow) {
-    Fetching fetching;
-    fetching.bench.disk().faults.sync = 2ms;
-    fetching.write(40, 'a', 100);
-    fetching.write(static_cast<int>(4 * fetching.settings.chunk_budget_bytes / 30'000));
-    EXPECT_FALSE(fetching.log->is_cold(Offset{0}));
-    fetching.run_for(TailPolicy::kRetention + 2 * fetching.settings.checkpoint_interval);
-    EXPECT_EQ(fetching.log->instance().directory().journal().memory_bytes(), 0U);
-}
-
-TEST(HotTail, DoesNotGrowForAConsumerThatKeepsUp) {
-    Fetching fetching;
-    for (int i = 0; i < 100; ++i) {
-        fetching.log->note_consumer();
-        fetching.write(3);
+TEST(TrustedBytes, ExpireAfterTheirLifetimeAlthoughTheFileKeepsGrowing) {
+    TrustedBytes trusted;
+    const Instant start;
+    for (uint64_t second = 0; second < 1000; ++second) {
+        const Instant now = start + std::chrono::seconds(second);
+        trusted.add(second, second + 1, now);
+        const uint64_t young = second - std::min<uint64_t>(second, 239);
+        ASSERT_EQ(trusted.end_from(young, now), second + 1);
+        if (second >= 300) ASSERT_EQ(trusted.end_from(second - 300, now), second - 300);
     }
-    EXPECT_LE(fetching.log->instance().directory().journal().memory_bytes(),
-              fetching.settings.chunk_budget_bytes);
+    EXPECT_FALSE(trusted.has_any(start + 1300s));
 }
 
-TEST(HotTail, HardlyGrowsIfMostRecordsHaveNoConsumers) {
-    Fetching fetching;
-    Log& unread = *fetching.log;
-    Log& read = fetching.create("other");
-    read.note_consumer();
-    for (int i = 0; i < 300; ++i) {
-        fetching.log = i % 10 == 0 ? &read : &unread;
-        fetching.write(1);
-    }
-    EXPECT_LE(read.instance().directory().journal().memory_bytes(),
-              fetching.settings.chunk_budget_bytes * 3 / 2);
+TEST(TrustedBytes, EndAtAHoleAndKeepTheNewestRanges) {
+    TrustedBytes trusted;
+    for (uint64_t i = 0; i <= TrustedBytes::kMaxRanges; ++i) trusted.add(10 * i, 10 * i + 5, {});
+    EXPECT_EQ(trusted.end_from(0, {}), 0U);
+    EXPECT_EQ(trusted.end_from(12, {}), 15U);
+    trusted.add(15, 20, {});
+    EXPECT_EQ(trusted.end_from(12, {}), 25U);
+    trusted.forget_from(22);
+    EXPECT_EQ(trusted.end_from(12, {}), 22U);
+    EXPECT_EQ(trusted.end_from(30, {}), 30U);
 }
 
-TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
-    Fetching fetching;
-    const size_t budget = fetching.settings.chunk_budget_bytes;
-    const Journal& journal = fetching.log->instance().directory().journal();
-    fetching.write(300);
-    fetching.fetch(Offset{0});
-    fetching.write(60);
-    EXPECT_LE(journal.memory_bytes(), budget);
-
-    constexpr int64_t kLag = 40;
-    EXPECT_FALSE(
-        fetching.log->read(fetching.log->log_end() - kLag, 1, fetching.log->log_end(), true));
-    for (int i = 0; i < 2; ++i) {
-        fetching.fetch(fetching.log->log_end() - kLag);
-        fetching.write(50);
+/// A log that was lately written, is synced, and has left journal memory.
+struct CachedLog : Fetching {
+    CachedLog() {
+        bench.disk().faults.cache_bypass = 0;
+        write(100);
+        run_for(20s);
     }
-    EXPECT_TRUE(
-        fetching.log->read(fetching.log->log_end() - kLag, 1, fetching.log->log_end(), true));
-    EXPECT_LE(journal.memory_bytes(), fetching.settings.max_tail_bytes);
+    /// Whether an I/O thread had to read and verify for this fetch.
+    bool verifies(Offset from, ReadUse use = ReadUse::fetch_unread) {
+        const uint64_t before = bytes_read();
+        EXPECT_GT(fetch(from, use).next, from);
+        return bytes_read() > before;
+    }
+};
+
+TEST(MappedRead, WhatWasWrittenIsSentUnreadUntilTheTrustEnds) {
+    CachedLog cached;
+    ASSERT_TRUE(cached.log->is_cold(Offset{99}));
+    EXPECT_FALSE(cached.verifies(Offset{0}));
+    EXPECT_FALSE(cached.verifies(Offset{55}));
+    EXPECT_TRUE(cached.verifies(Offset{0}, ReadUse::fetch)) << "TLS needs the bytes in memory";
+    cached.run_for(TrustedBytes::kLifetime);
+    EXPECT_TRUE(cached.verifies(Offset{0}));
+    EXPECT_FALSE(cached.verifies(Offset{0}));
+    EXPECT_FALSE(cached.verifies(Offset{3}));
+    EXPECT_TRUE(cached.verifies(Offset{55}));
+}
+
+TEST(MappedRead, AfterARestartWhatIsCachedIsVerifiedOnce) {
+    CachedLog cached;
+    cached.kill();
+    cached.start();
+    cached.log = cached.find("topic");
+    EXPECT_TRUE(cached.verifies(Offset{0}));
+    EXPECT_FALSE(cached.verifies(Offset{0}));
+}
+
+TEST(MappedRead, AMissEndsTheTrustInTheRestOfTheSegment) {
+    CachedLog cached;
+    sim::DiskFaults& faults = cached.bench.disk().faults;
+    faults.cache_miss = faults.cache_bypass = 1'000'000;
+    EXPECT_TRUE(cached.verifies(Offset{30}));
+    faults.cache_miss = faults.cache_bypass = 0;
+    EXPECT_FALSE(cached.verifies(Offset{0}));
+    EXPECT_TRUE(cached.verifies(Offset{60}));
+}
+
+TEST(MappedRead, NothingIsPrefetchedThatCanBeMapped) {
+    CachedLog cached;
+    cached.log->prefetch_cold(Offset{20}, kFetchBytes, Offset{100}, ReadUse::fetch_unread);
+    EXPECT_EQ(cached.cached_bytes(), 0U);
+    cached.log->prefetch_cold(Offset{20}, kFetchBytes, Offset{100}, ReadUse::fetch);
+    EXPECT_GT(cached.cached_bytes(), 0U);
+}
+
+TEST(MappedRead, ReturnsWhatAVerifiedReadDoesForAnyBatchesAndLimits) {
+    for (const int64_t interval : {0, 4096, 50'000}) {
+        SCOPED_TRACE(interval);
+        Fetching fetching;
+        fetching.bench.disk().faults.cache_bypass = 0;
+        fetching.settings.send_file_min_bytes = 1;
+        fetching.clean_stop();
+        fetching.start();
+        fetching.config.index_interval_bytes = interval;
+        fetching.config.segment_bytes = 400'000;
+        Log& log = fetching.create("mixed");
+        fetching.log = &log;
+        sim::Random random(7);
+        for (int i = 0; i < 400; ++i)
+            fetching.write(1, 'a', random.between(1, random.below(8) == 0 ? 40'000 : 900));
+        fetching.run_for(20s);
+        int mapped_reads = 0;
+        for (int i = 0; i < 300; ++i) {
+            const Offset from{static_cast<int64_t>(random.below(400))};
+            const Wanted wanted{from, from + static_cast<int64_t>(random.between(1, 80)),
+                                random.between(1, 100'000), random.below(2) == 0, true};
+            const auto mapped =
+                fetching.bench.run(read_mapped(log.instance().reader().context(), wanted));
+            const auto verified = fetching.bench.run(
+                log.read_cold(from, wanted.max_bytes, wanted.upper, wanted.at_least_one));
+            ASSERT_EQ(mapped.has_value(), !verified->bytes.empty()) << i;
+            if (!mapped) continue;
+            ++mapped_reads;
+            ASSERT_EQ(mapped->next, verified->next) << i;
+            ASSERT_TRUE(mapped->bytes == verified->bytes) << i;
+        }
+        EXPECT_GT(mapped_reads, 250);
+    }
+}
+
+TEST(MappedRead, ABatchWithoutRecordsIsNeverSentUnreadAlsoWhereTrustedOnesWere) {
+    CachedLog cached;
+    ASSERT_TRUE(cached.bench.run(cached.log->truncate_to(Offset{50})));
+    std::string empty(make_batch(cached.codecs, "").text().substr(0, kBatchHeaderBytes));
+    const auto bytes = std::as_writable_bytes(std::span(empty));
+    store_be(bytes.data() + batch_layout::kBaseOffset, int64_t{50});
+    store_be(bytes.data() + batch_layout::kLength, int32_t{kBatchHeaderBytes - kBatchPrefixBytes});
+    store_be(bytes.data() + batch_layout::kRecordCount, int32_t{0});
+    store_be(bytes.data() + batch_layout::kCrc,
+             crc32c(0, bytes.subspan(batch_layout::kAttributes)));
+    ASSERT_TRUE(cached.log->append({.batch = bytes, .mode = AppendMode::follower}));
+    cached.write(30);
+    cached.run_for(20s);
+    EXPECT_EQ(cached.fetch(Offset{45}).next, Offset{50});
+    EXPECT_TRUE(cached.verifies(Offset{50}));
+    EXPECT_TRUE(cached.verifies(Offset{50}));
+}
+
+TEST(MappedRead, WhatAFailedWriteBackHasLostIsNeitherSentNorCalledCorrupt) {
+    Fetching fetching;
+    sim::DiskFaults& faults = fetching.bench.disk().faults;
+    faults.only_under = kDirectory + "/topic-0/0";
+    faults.early_write_back_error = faults.eviction = 1'000'000;
+    fetching.write(22);
+    faults.early_write_back_error = 0;
+    ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
+    ASSERT_EQ(fetching.log->synced_end(), Offset{0});
+    const auto read = fetching.bench.run(
+        fetching.log->read_cold(Offset{0}, kFetchBytes, Offset{22}, true, ReadUse::fetch_unread));
+    ASSERT_FALSE(read);
+    EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
     fetching.run_for(20s);
-    EXPECT_FALSE(fetching.log->is_cold(fetching.log->log_end() - kLag));
-    fetching.run_for(TailPolicy::kRetention);
-    EXPECT_EQ(journal.memory_bytes(), 0U);
+    EXPECT_TRUE(fetching.log->is_offline());
+    EXPECT_EQ(fetching.damage_reports, 0);
+    fetching.kill();
+    fetching.start();
+    EXPECT_TRUE(fetching.values(*fetching.find("topic")) ==
+                std::vector(22, std::string(30'000, 'a')));
 }
 
-TEST(HotTail, GrowsOnlyWhileAConsumerKeepsMissingIt) {
+TEST(HotTail, StaysWithinItsBudgetAndIsFreedWhenWritesStop) {
     Fetching fetching;
-    Log& log = *fetching.log;
-    const size_t budget = fetching.settings.chunk_budget_bytes;
-    const auto lag = static_cast<int64_t>(5 * budget / 30'000);
+    const Journal& journal = fetching.log->instance().directory().journal();
     fetching.write(300);
-    fetching.fetch(log.log_end() - lag);
-    fetching.write(300);
-    EXPECT_LE(log.instance().directory().journal().memory_bytes(), 2 * budget);
-
-    for (int i = 0; i < 10; ++i) {
-        fetching.fetch(log.log_end() - lag);
-        fetching.write(30);
-    }
-    EXPECT_TRUE(log.read(log.log_end() - lag, 1, log.log_end(), true));
+    fetching.fetch(fetching.log->log_end() - 40);
+    fetching.write(60);
+    EXPECT_LE(journal.memory_bytes(), fetching.settings.chunk_budget_bytes);
+    fetching.run_for(4 * fetching.settings.checkpoint_interval);
+    EXPECT_EQ(journal.memory_bytes(), 0U);
 }
 
 }  // namespace

@@ -8,8 +8,6 @@
 namespace ottla::storage::test {
 namespace {
 
-constexpr uint32_t kBlock = 4096;
-
 /// Batches of one offset each, behind each other, in as many segments as a test rolls.
 struct FlushBench {
     explicit FlushBench(TestFaults faults = {}) : flush(faults) { group.durable = true; }
@@ -29,9 +27,7 @@ struct FlushBench {
         segment_base = end;
         position = 0;
     }
-    FlushRun run_of(std::optional<size_t> direct_least = {}) {
-        return flush.next_run({.piece_bytes = 64UZ * 1024, .direct_least = direct_least});
-    }
+    FlushRun run_of() { return flush.next_run(64UZ * 1024); }
     /// A trip without anything in between; how many batches are whole in the file then.
     uint64_t write(const FlushRun& run) {
         flush.begin(run);
@@ -84,23 +80,6 @@ TEST(FlushState, WorkIsDueWithEnoughBytesOrTheEndOfASegment) {
     EXPECT_FALSE(bench.flush.has_work(101, bench.end));
 }
 
-TEST(FlushState, ADirectRunEndsWithABlockAndTheNextOneGoesOnThere) {
-    FlushBench bench;
-    for (int i = 0; i < 3; ++i) bench.append(3000);
-    const FlushRun first = bench.run_of(kBlock);
-    EXPECT_EQ(first.direct_from, 0U);
-    EXPECT_EQ(first.end, 2 * kBlock);
-    EXPECT_EQ(first.part, 2 * kBlock - 6000) << "of the third batch";
-    EXPECT_EQ(bench.write(first), 2U);
-    ASSERT_NE(bench.flush.next(), nullptr);
-    EXPECT_EQ(bench.flush.next()->base, Offset{2}) << "a part is not the batch";
-    const FlushRun second = bench.run_of(kBlock);
-    EXPECT_EQ(second.begin, 2 * kBlock);
-    EXPECT_FALSE(second.direct_from) << "less than a block is left";
-    EXPECT_EQ(bench.write(second), 1U);
-    EXPECT_EQ(bench.flush.next(), nullptr);
-}
-
 TEST(FlushState, WhatATruncationTookOfARunUnderWayDoesNotCount) {
     FlushBench bench;
     for (int i = 0; i < 4; ++i) bench.append(100);
@@ -116,19 +95,6 @@ TEST(FlushState, WhatATruncationTookOfARunUnderWayDoesNotCount) {
     EXPECT_EQ(bench.flush.finish(run), run.first + 1);
     ASSERT_NE(bench.flush.next(), nullptr);
     EXPECT_EQ(bench.flush.next()->bytes, 50U) << "is still to be written";
-}
-
-TEST(FlushState, ABatchOfWhichAPartIsWrittenBeginsAnewWhenItIsCut) {
-    FlushBench bench;
-    for (int i = 0; i < 2; ++i) bench.append(5000);
-    const FlushRun first = bench.run_of(kBlock);
-    ASSERT_GT(first.part, 0U);
-    EXPECT_EQ(bench.write(first), 1U);
-    EXPECT_EQ(bench.flush.truncate(Offset{1}).size(), 1U);
-    bench.end = Offset{1};
-    bench.position = 5000;
-    bench.append(700);
-    EXPECT_EQ(bench.run_of().begin, 5000U);
 }
 
 TEST(FlushState, AFailedRunIsPlannedAgainAsItWas) {

@@ -236,6 +236,20 @@ TEST(Scrubber, FindsADamagedBatchThatNobodyReads) {
     EXPECT_TRUE(bench.failures.empty());
 }
 
+TEST(Scrubber, ReadsTheDiskAlthoughThePageCacheHasGoodCopies) {
+    SumsBench bench;
+    bench.bench.disk().faults.cache_miss = 0;
+    bench.sparse_log();
+    bench.scrub(bench.again());
+    Log& log = bench.again();
+    const SegmentList& segments = log.instance().state().segments();
+    bench.bench.disk().flip_bit_on_disk(segments[2]->log_path(), 80, 0);
+    bench.bench.disk().flip_bit_on_disk(segments[1]->file().path(kTimeIndexSuffix), 7, 0);
+    bench.scrub(log);
+    EXPECT_EQ(bench.found(Damage::Kind::batch), 1U);
+    EXPECT_EQ(bench.found(Damage::Kind::index), 1U);
+}
+
 TEST(Scrubber, FindsAWrongLeaderEpochByTheSums) {
     SumsBench bench;
     bench.sparse_log();
