@@ -60,7 +60,7 @@ def arguments():
                         help="compare these builds or settings of Ottla, instead of the one in --programs")
     parser.add_argument("--only", action="append", choices=["cold", "warm", "lagging"])
     parser.add_argument("--control", action="store_true", help="also beside a scan of another broker")
-    parser.add_argument("--touch-gib", type=float, default=2, help="memory touched and freed before each contestant's turn")
+    parser.add_argument("--touch-gib", type=float, default=2, help="memory that is recycled to the page cache in each turn")
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
     parser.add_argument("--programs", default=str(machine.ROOT / "build/bench"), help="where ottla and ottla_load are")

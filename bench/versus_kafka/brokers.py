@@ -47,10 +47,11 @@ class Broker:
         self.address = f"127.0.0.1:{self.port}"
         self.process = None
 
-    def start(self):
+    def start(self, wrap=list):
+        """`wrap` makes the command that is run of the broker's own."""
         with open(os.path.join(self.directory, "broker.log"), "ab") as log:
             began = time.monotonic_ns()
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            self.process = subprocess.Popen(wrap(self.command()), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             cwd=self.directory)
         return began
 

@@ -2,17 +2,14 @@
 """What the figures were taken on, and the memory and CPU of a process, read from /proc."""
 import contextlib
 import datetime
-import mmap
 import os
 import pathlib
 import platform
 import re
 import resource
 import subprocess
-import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = mmap.PAGESIZE
 
 
 def first_match(pattern, path):
@@ -45,17 +42,6 @@ def facts(directory, kafka_jars):
         "ottla": output_of("git", "-C", str(ROOT), "rev-parse", "--short", "HEAD") + ("+changes" if changes else ""),
         "load_before": os.getloadavg()[0],
     }
-
-
-def touch_memory(gibibytes):
-    """Memory that a virtual machine gave back costs 4-13 us a page when it comes again: whoever is measured
-    first would pay for both. A process of its own touches that much and frees it."""
-    available = int(first_match(r"^MemAvailable:\s*(\d+)", "/proc/meminfo")) * 1024
-    size = int(min(gibibytes * 2**30, available / 3)) // PAGE * PAGE
-    if size == 0:
-        return
-    code = f"import mmap; m = mmap.mmap(-1, {size}); m[::{PAGE}] = b'x' * {size // PAGE}"
-    subprocess.run([sys.executable, "-c", code], check=False)
 
 
 def device_bytes(directory):

@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator
 import brokers
 import disk
 import machine
+import page_cache
 import perf_tools
 import tmpfs
 
@@ -40,7 +41,7 @@ class Bench:
     def __init__(self, programs, parent, quick, touch_gib):
         self.programs = programs
         self.parent = parent
-        self.touch_gib = touch_gib
+        self.pages = page_cache.RecycledPages(touch_gib)
         self.seconds = 2 if quick else 4
         self.warmup = 1 if quick else 2
         self.topic_warmup = 2 if quick else 20
@@ -93,13 +94,14 @@ class Bench:
     def wait_until_idle(self):
         """Before anything that is timed: no dirty pages of the one before, memory that is really there."""
         subprocess.run(["sync"], check=True)
-        machine.touch_memory(self.touch_gib)
+        self.pages.refill()
 
     def delete(self, broker, topic):
         subprocess.run([self.programs["ottla"], "topic", "delete", topic, "--bootstrap-server", broker.address],
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, stdin=subprocess.DEVNULL, check=False)
 
     def close(self):
+        self.pages.close()
         if self.client is not None:
             self.client.kill()
         for broker in self.steady.values():
@@ -158,10 +160,10 @@ def latency_metrics(found):
 
 def cost_to_machine(bench, broker, topic):
     """Of another run, until its bytes are on the disk: what the device wrote for each byte, and the CPU time of
-    everything but the client. That includes the kernel's writeback and I/O completions, which no process is charged."""
+    everything but the client and this script. That includes the kernel's writeback and I/O completions, which no process is charged."""
     def spent():
         subprocess.run(["sync"], check=True)
-        return machine.device_bytes(broker.directory), machine.busy_seconds() - machine.children_seconds()
+        return machine.device_bytes(broker.directory), machine.busy_seconds() - machine.children_seconds() - time.process_time()
 
     bench.wait_until_idle()
     device_before, cpu_before = spent()
@@ -202,9 +204,11 @@ def bytes_in_and_out(bench, system):
     broker, topic = bench.broker(system), bench.fresh_topic()
     gone_soon = ("--config", "file.delete.delay.ms=1000")
     written = closed_loop(bench, broker, "produce", topic, *gone_soon)
-    read = timed_load(bench, broker, "fetch", topic)
-    bench.load(broker, "fetch", topic, "--seconds", bench.topic_warmup)
-    again = timed_load(bench, broker, "fetch", topic)
+    with contextlib.closing(page_cache.LockedSegments(broker.directory)) as locked:
+        locked.update()
+        read = timed_load(bench, broker, "fetch", topic)
+        bench.load(broker, "fetch", topic, "--seconds", bench.topic_warmup)
+        again = timed_load(bench, broker, "fetch", topic)
     cost = cost_to_machine(bench, broker, topic)
     bench.delete(broker, topic)
     return cost | {

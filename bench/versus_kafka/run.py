@@ -36,7 +36,7 @@ def arguments():
                         help="only this contestant, without ratios; disk is the synced writes alone")
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
-    parser.add_argument("--touch-gib", type=float, default=3, help="memory touched and freed before each timed step")
+    parser.add_argument("--touch-gib", type=float, default=3, help="memory that is recycled to the page cache in a timed step")
     parser.add_argument("--programs", type=os.path.abspath, default=str(machine.ROOT / "build/bench"),
                         help="where ottla and ottla_load are")
     parser.add_argument("--baseline", type=pathlib.Path, default=machine.ROOT / "bench/baseline.json", metavar="FILE",

@@ -7,7 +7,9 @@ import subprocess
 import time
 from collections.abc import Callable
 
+import page_cache
 import perf_tools
+from reading import at_the_end, beyond_memory, catch_up, first_read, follower_away, other_disk
 from stage import Figures, Stage
 from volume import FAST, GP3, UNLIMITED, Counts
 
@@ -103,8 +105,7 @@ def rereading(stage: Stage) -> Figures:
     with stage.running(UNLIMITED):
         stage.finish(stage.start(f"fill old --partitions 4 {LARGE_BATCHES} --records 600000 --seconds 600"))
         stage.sync()
-        subprocess.run(["find", stage.nodes[0].directory, "-name", "0*.log", "-exec", "dd", "if={}", "iflag=nocache",
-                        "count=0", "status=none", ";"], check=True)
+        page_cache.evict(stage.nodes[0].directory)
         before = stage.volumes[0].counts()
         load = "consume old --partitions 4 --connections 1 --in-flight 1 --once --records 300000 --seconds 600"
         last = [stage.finish(stage.start(load)) for _ in range(5)][-1]
@@ -112,14 +113,14 @@ def rereading(stage: Stage) -> Figures:
                 "MB/s of the last": last["mb_per_s"]}
 
 
-def new_consumer(stage: Stage, is_recent: bool = True) -> Figures:
-    """gp3, slowed: the producers' p50 at 40 MB/s, before and while a new consumer reads recent records"""
+def old_records(stage: Stage) -> Figures:
+    """gp3, slowed: the producers' p50 at 40 MB/s, before and while a new consumer reads from the volume"""
     limits = GP3.slowed(stage.slowdown)
-    with stage.running(limits._replace(mebibytes=10_000, operations=100_000) if is_recent else UNLIMITED):
+    with stage.running(UNLIMITED):
         records = 100_000 + 130_000 * (stage.warmup + stage.seconds + 3) // stage.slowdown
         stage.finish(stage.start(f"fill recent --partitions 8 {LARGE_BATCHES} --records {records} --in-flight 32 "
                                  "--seconds 600"))
-        stage.sync()
+        page_cache.evict(stage.nodes[0].directory)
         stage.limit(limits)
         load = ("produce recent --partitions 8 --batch-bytes 16000 --record-bytes 1000 --connections 8 --in-flight 16 "
                 f"--pace {2500 // stage.slowdown}")
@@ -133,11 +134,6 @@ def new_consumer(stage: Stage, is_recent: bool = True) -> Figures:
                 "consumer MB": stage.finish(consumer)["bytes"] / 1e6}
 
 
-def old_records(stage: Stage) -> Figures:
-    """the same with records that are only on the volume"""
-    return new_consumer(stage, is_recent=False)
-
-
 def after_deletion(stage: Stage) -> Figures:
     """no limits: a quiet client beside 32 producers, just after a topic of 500 partitions was deleted"""
     with stage.running(UNLIMITED):
@@ -147,8 +143,7 @@ def after_deletion(stage: Stage) -> Figures:
         bulk = stage.start(f"produce bulk --partitions 8 {LARGE_BATCHES} --connections 32 --in-flight 5 {timing}")
         quiet = stage.start(f"latency quiet --partitions 1 --client-id quiet --rate 200 {timing}")
         time.sleep(1)
-        subprocess.run([stage.programs["ottla"], "topic", "delete", "gone", "--bootstrap-server", stage.address],
-                       check=True, stdout=subprocess.DEVNULL)
+        stage.delete("gone")
         return {"p99 ms": stage.finish(quiet)["p99_us"] / 1e3, "MB/s": stage.finish(bulk)["mb_per_s"]}
 
 
@@ -162,7 +157,9 @@ def many_partitions(stage: Stage) -> Figures:
 
 
 Row = Callable[[Stage], Figures]
+FOR_LOCAL_DISK: list[Row] = [after_deletion, many_partitions, first_read, at_the_end]
 ROWS: list[Row] = [backlog, without_io_uring, three_nodes, quiet_client, java_defaults, relaxed, single_batch,
-                   shallow_queue, shards, rereading, new_consumer, old_records, after_deletion, many_partitions]
-FOR_KAFKA: list[Row] = [backlog, three_nodes, java_defaults, rereading, after_deletion, many_partitions]
-FOR_LOCAL_DISK: list[Row] = [after_deletion, many_partitions]
+                   shallow_queue, shards, rereading, old_records, catch_up, beyond_memory, follower_away, other_disk,
+                   *FOR_LOCAL_DISK]
+FOR_KAFKA: list[Row] = [backlog, three_nodes, java_defaults, rereading, catch_up, beyond_memory, follower_away,
+                        *FOR_LOCAL_DISK]

@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "bench/versus_kafka"))
+sys.path += [str(ROOT / "bench/versus_kafka"), str(ROOT / "tests/integration")]
 
 import brokers  # noqa: E402
 from rows import FOR_KAFKA, FOR_LOCAL_DISK, ROWS  # noqa: E402
@@ -31,11 +31,12 @@ def parse_arguments() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rows", nargs="+", metavar="ROW", choices=[row.__name__ for row in ROWS])
     parser.add_argument("--disks", nargs="+", choices=[*MKFS, LOCAL], default=[*MKFS, LOCAL],
-                        help="local is the disk of TMPDIR, for the last two rows")
+                        help="local is the disk of TMPDIR, for the last four rows")
     parser.add_argument("--systems", nargs="+", default=["ottla", "kafka"], help="ottla, kafka or an Ottla program")
     parser.add_argument("--warmup", type=positive, default=4)
     parser.add_argument("--seconds", type=positive, default=8)
     parser.add_argument("--slowdown", type=positive, default=5, help="of the slowed rows; 20 suits a busy machine")
+    parser.add_argument("--behind", type=positive, default=90, help="seconds, for catch_up and follower_away")
     parser.add_argument("--override", action="append", default=[], metavar="KEY=VALUE", help="a setting for Ottla")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/bench", help="the tree with the programs")
     parser.add_argument("--output", choices=["table", "json"], default="table")
@@ -55,7 +56,8 @@ def main() -> None:
             if not applies or (given.rows and row.__name__ not in given.rows):
                 continue
             program = system if system == "kafka" else os.path.abspath(programs.get(system, system))
-            stage = Stage(program, disk, made, programs, given.warmup, given.seconds, given.slowdown, given.override)
+            stage = Stage(program, disk, made, programs, given.warmup, given.seconds, given.slowdown, given.behind,
+                          given.override)
             figures = row(stage)
             if given.output == "json":
                 print(json.dumps({"row": row.__name__, "disk": disk, "system": system} | figures), flush=True)

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import brokers
+from control_group import Group
 from volume import UNLIMITED, Counts, Limits, Volume
 
 Figures = dict[str, float]
@@ -29,6 +30,7 @@ class Stage:
     warmup: int
     seconds: int
     slowdown: int
+    behind: int
     overrides: list[str]
     nodes: list[Any] = dataclasses.field(default_factory=list)
 
@@ -45,8 +47,8 @@ class Stage:
             volume.limit(limits)
 
     @contextlib.contextmanager
-    def running(self, limits: Limits, *overrides: str, nodes: int = 1) -> Iterator[None]:
-        """The overrides are for Ottla."""
+    def running(self, limits: Limits, *overrides: str, nodes: int = 1, group: Group | None = None) -> Iterator[None]:
+        """The overrides are for Ottla. The brokers run in `group`, if there is one."""
         with contextlib.ExitStack() as stack:
             self.nodes = []
             for volume in self.volumes[:nodes]:
@@ -68,7 +70,7 @@ class Stage:
                 if nodes > 1:
                     node.join(number, voters)
                 node.prepare()
-                node.start()
+                node.start(group.inside if group else list)
             self.finish(self.start(f"first ready {'--replicas 1,2,3' if nodes > 1 else ''}"))
             yield
 
@@ -88,6 +90,10 @@ class Stage:
         """Of a load with --announce."""
         assert load.stdout is not None
         os.read(load.stdout.fileno(), 1)
+
+    def delete(self, topic: str) -> None:
+        subprocess.run([self.programs["ottla"], "topic", "delete", topic, "--bootstrap-server", self.address],
+                       check=True, stdout=subprocess.DEVNULL)
 
     def sync(self) -> None:
         subprocess.run(["sync", "--file-system", self.nodes[0].directory], check=True)
