@@ -68,6 +68,9 @@ class Guards(unittest.TestCase):
             source = {TOPIC: 1, BROKER: 2 if name else 3, GROUP: 8}[kind]
             return {one["name"]: one["value"] for one in configs if one["config_source"] == source}
 
+        def wait_for(kind, name, expected):
+            wait_until(lambda: settings(kind, name) == expected, 10)
+
         for kind, name, ours, dropped, written in (
             (TOPIC, "t", PROTECTED | {"ottla.delivery.headers.enable": "true"}, "segment.ms", "flush.ms"),
             (BROKER, "", {"ottla.remote.retention.paused": "true", "ottla.trash.retention.ms": "9"},
@@ -80,10 +83,10 @@ class Guards(unittest.TestCase):
                 kept = settings(kind, name) | {written: "50000"}
                 self.assertEqual(self.alter((kind, name, ours | {dropped: 50000})), [True])
                 self.assertEqual(self.alter((kind, name, kept), api="AlterConfigs"), [True])
-                wait_until(lambda: settings(kind, name) == ours | kept, 10)
+                wait_for(kind, name, ours | kept)
         self.refused("topic delete t", "ottla.deletion.protection")
         cli(self.broker, "apply", "-", "--prune", stdin=b"topics: {t: {configs: {segment.ms: 1000}}}")
-        wait_until(lambda: settings(TOPIC, "t") == PROTECTED | {"segment.ms": "1000"}, 10)
+        wait_for(TOPIC, "t", PROTECTED | {"segment.ms": "1000"})
         self.assertEqual(self.alter((TOPIC, "t", {"ottla.deletion.protection": "false"}), api="AlterConfigs"), [True])
         cli(self.broker, "topic", "delete", "t")
         self.wire.create_topic("unset", 1, PROTECTED)
