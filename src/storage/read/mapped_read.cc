@@ -141,16 +141,4 @@ Task<std::optional<LogSlice>> read_mapped(const ReadContext& log, Wanted wanted)
     co_return map_batches(log, wanted, indexes->offsets(), **opened);
 }
 
-bool is_likely_mapped(const ReadContext& log, const Wanted& wanted) {
-    SegmentFile* const file = trusted_file(log, wanted);
-    if (file == nullptr) return false;
-    const SealedSegment segment = log.view.segment(log.view.index_of(wanted.from));
-    if (!segment.source()->indexes().is_loaded()) return false;
-    // The first entry that is not before the wanted batch: a sequential reader has just verified the one before.
-    const OffsetIndex& index = segment.source()->indexes().offsets();
-    const size_t next = entries_below(index, segment.size(), wanted.from);
-    const uint64_t position = next < index.size() ? index.entry(next).position : segment.size() - 1;
-    return file->trusted().end_from(position, log.directory.runtime().now()) > position;
-}
-
 }  // namespace ottla::storage

@@ -16,7 +16,4 @@ namespace ottla::storage {
 /// The batches that a ColdRead would return, or the first of them if they have send_file_min_bytes.
 Task<std::optional<LogSlice>> read_mapped(const ReadContext& log, Wanted wanted);
 
-/// Whether `read_mapped` is likely to succeed, so that reading early would be wasted. It asks no file.
-[[nodiscard]] bool is_likely_mapped(const ReadContext& log, const Wanted& wanted);
-
 }  // namespace ottla::storage

@@ -97,7 +97,8 @@ Task<Result<LogSlice>> ReadCache::read(const ReadContext& log, Wanted wanted) {
     // Readers that share a piece now will drift apart.
     if (has_other_reader && piece->came_from_disk)
         log.recent_reads.note_shared(log.view.instance(), directory_.runtime().now());
-    std::optional<LogSlice> slice = co_await read_mapped(log, wanted);
+    std::optional<LogSlice> slice;
+    if (piece->is_valid(log)) slice = co_await read_mapped(log, wanted);
     if (!piece->is_valid(log) || !log.view.usable() || wanted.from < log.view.start())
         co_return co_await read_missing(log, wanted);
     if (!slice) slice = select_batches(piece->batches, wanted);
@@ -145,8 +146,7 @@ void ReadCache::prefetch(const ReadContext& log, const Wanted& wanted) {
 void ReadCache::read_early(const ReadContext& log, const Wanted& wanted, size_t budget) {
     // A read may take a whole block of the pool, however little it returns.
     const size_t cost = std::max(wanted.max_bytes, kHugePageBytes);
-    if (early_bytes_ + cost > budget || find(log, wanted.from) || is_likely_mapped(log, wanted))
-        return;
+    if (early_bytes_ + cost > budget || find(log, wanted.from)) return;
     log.recent_reads.note_fetch(log.view.instance(), wanted.from, directory_.runtime().now());
     const PiecePtr piece = add(log, wanted.from);
     charge(*piece, cost);
@@ -159,7 +159,11 @@ Task<> ReadCache::fill_early(const ReadContext& log, Wanted wanted, PiecePtr pie
     const Gate::Pass in_log = log.users.enter();
     ColdRead reading(log, wanted);
     Result<LogSlice> slice;
-    if (in_directory && in_log) slice = co_await reading.run();
+    if (in_directory && in_log) {
+        // Only the page cache knows whether trusted bytes are still there.
+        const std::optional<LogSlice> mapped = co_await read_mapped(log, wanted);
+        if (!mapped) slice = co_await reading.run();
+    }
     piece->finish(log, reading, slice);
     if (piece->batches.empty()) drop(*piece);
     if (piece->is_listed) charge(*piece, piece->cost());

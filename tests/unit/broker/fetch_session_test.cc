@@ -115,12 +115,12 @@ TEST_F(FetchSessionTest, ColdPartitionsAreReadInParallelAndWithinTheLimit) {
     EXPECT_TRUE(records_of(ask(*raw_, 13, request)) == expected);
 }
 
-TEST_F(FetchSessionTest, RecordsStayInMemoryForAConsumerThatHasPaused) {
+TEST_F(FetchSessionTest, AConsumerThatHasPausedIsServedFromThePageCache) {
     open({0, 0, 0, 0});
     const Values values(3, std::string(100'000, 'x'));
     for (const std::string& value : values) produce(0, value);
     world_.run_for(20s);
-    server_machine_.disk().faults.cache_miss = 1'000'000;
+    server_machine_.disk().faults.cache_miss = 0;
     const auto read_before = server_machine_.disk().read_bytes;
     EXPECT_TRUE(records_of(ask(*raw_, 13, next(0)))[0] == values);
     EXPECT_EQ(server_machine_.disk().read_bytes, read_before);

@@ -349,6 +349,7 @@ TEST(MappedRead, AMissEndsTheTrustInTheRestOfTheSegment) {
 TEST(MappedRead, NothingIsPrefetchedThatCanBeMapped) {
     CachedLog cached;
     cached.log->prefetch_cold(Offset{20}, kFetchBytes, Offset{100}, ReadUse::fetch_unread);
+    cached.run_for(10ms);
     EXPECT_EQ(cached.cached_bytes(), 0U);
     cached.log->prefetch_cold(Offset{20}, kFetchBytes, Offset{100}, ReadUse::fetch);
     EXPECT_GT(cached.cached_bytes(), 0U);
