@@ -86,8 +86,11 @@ Task<Status> LogIndexes::ensure_checksums(SourcePtr source) {
     const std::shared_ptr<Segment> segment = as_local(std::move(source));
     if (segment->indexes().checksums_were_sought() || segment == log_.segments().back())
         co_return Status();
+    const uint64_t cuts = log_.segments().cuts();
     CO_TRY(auto sums, co_await load_sums(log_, segment));
-    if (segment->indexes().checksums_were_sought()) co_return Status();
+    // After a truncation the reader starts again, and the sums may be those of a longer segment.
+    if (segment->indexes().checksums_were_sought() || cuts != log_.segments().cuts())
+        co_return Status();
     // In a log without gaps a batch is known by its neighbours.
     const bool needed = sums && sums->has_gaps;
     segment->indexes().take_checksums(needed ? std::make_shared<const SegmentSums>(*std::move(sums))
@@ -96,11 +99,15 @@ Task<Status> LogIndexes::ensure_checksums(SourcePtr source) {
 }
 
 Task<Status> LogIndexes::save_sums(std::shared_ptr<Segment> segment, SegmentSums sums) {
+    const uint64_t cuts = log_.segments().cuts();
+    const auto is_current = [&] {
+        return log_.segments().holds(*segment) && cuts == log_.segments().cuts();
+    };
     CO_TRY_STATUS(co_await files_.queue().take());
     Status done;
-    if (log_.usable() && log_.segments().holds(*segment) && segment->size() == sums.log_bytes) {
+    if (log_.usable() && is_current() && segment->size() == sums.log_bytes) {
         done = co_await log_.directory().files().put(sums_path(log_, *segment), sums_bytes(sums));
-        if (done && sums.has_gaps) {
+        if (done && sums.has_gaps && is_current()) {
             segment->indexes().take_checksums(std::make_shared<const SegmentSums>(std::move(sums)));
         }
     }

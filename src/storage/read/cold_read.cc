@@ -296,7 +296,12 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
         verdict.cut_last) {
         co_return LogSlice{{}, wanted_.from, true};
     }
-    if (verdict.sound == 0) piece_bytes_ = std::max(verdict.needed, piece_bytes_ * 2);
+    if (verdict.sound > 0) co_return std::nullopt;
+    if (bytes.size() == room) {
+        co_return fail(ErrorCode::kafka_storage_error,
+                       segment_->log_path() + ": the segment's checksums are of another length");
+    }
+    piece_bytes_ = std::max(verdict.needed, piece_bytes_ * 2);
     co_return std::nullopt;
 }
 
