@@ -94,8 +94,7 @@ Task<Result<Buffer>> SegmentFile::read(uint64_t position,
     CO_TRY(const size_t got, co_await reading);
     // A large read has no readahead, so a miss shows eviction only where bytes were ever trusted.
     const bool has_missed = uses_cache && walk && walk->came_from_disk;
-    if (has_missed && trusted_.end_from(position, Instant()) > position)
-        trusted_.forget_from(position);
+    if (has_missed && trusted_.was_added(position)) trusted_.forget_from(position);
     const size_t wanted = std::clamp(got, place.lead, place.lead + length) - place.lead;
     co_return Buffer{place.block, place.begin, wanted};
 }

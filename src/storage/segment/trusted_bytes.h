@@ -11,6 +11,7 @@
 // pure
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -34,6 +35,12 @@ public:
 
     /// The end of the trusted bytes that start at `position`, which is `position` itself if there are none.
     [[nodiscard]] uint64_t end_from(uint64_t position, Instant now) const;
+    /// A range that may have expired, but was not forgotten, has the byte at `position`.
+    [[nodiscard]] bool was_added(uint64_t position) const {
+        return std::ranges::any_of(ranges_, [position](const Range& range) {
+            return range.begin <= position && position < range.end;
+        });
+    }
     [[nodiscard]] bool has_any(Instant now) const {
         return !ranges_.empty() && !ranges_.back().is_expired(now);
     }
