@@ -10,6 +10,7 @@ from collections.abc import Callable
 import page_cache
 import perf_tools
 from reading import at_the_end, beyond_memory, catch_up, first_read, follower_away, other_disk
+from slow_disk import slow_disk, slow_disk_busy
 from stage import Figures, Stage
 from volume import FAST, GP3, UNLIMITED, Counts
 
@@ -160,6 +161,6 @@ Row = Callable[[Stage], Figures]
 FOR_LOCAL_DISK: list[Row] = [after_deletion, many_partitions, first_read, at_the_end]
 ROWS: list[Row] = [backlog, without_io_uring, three_nodes, quiet_client, java_defaults, relaxed, single_batch,
                    shallow_queue, shards, rereading, old_records, catch_up, beyond_memory, follower_away, other_disk,
-                   *FOR_LOCAL_DISK]
+                   slow_disk, slow_disk_busy, *FOR_LOCAL_DISK]
 FOR_KAFKA: list[Row] = [backlog, three_nodes, java_defaults, rereading, catch_up, beyond_memory, follower_away,
-                        *FOR_LOCAL_DISK]
+                        slow_disk, slow_disk_busy, *FOR_LOCAL_DISK]

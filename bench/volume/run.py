@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "bench/versus_kafka"), str(ROOT / "tests/integration")]
+sys.path += [str(ROOT / "bench/versus_kafka"), str(ROOT / "tests/integration"), str(ROOT / "tests/suites/cluster")]
 
 import brokers  # noqa: E402
 from rows import FOR_KAFKA, FOR_LOCAL_DISK, ROWS  # noqa: E402

@@ -69,6 +69,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The p99 of disk syncs is {{ $value | humanizeDuration }} on {{ $labels.instance }}: its disk is slow or busy"
+      - alert: OttlaDiskIsSlow
+        expr: ottla_log_directory_slow == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} has turned slow"
       - alert: OttlaDamageFound
         expr: >
           increase(ottla_storage_damaged_batches_total[1h]) + increase(ottla_storage_damaged_indexes_total[1h])

@@ -270,7 +270,8 @@ void note_heard(BrokerSessions& sessions,
                    {.applied = applied,
                     .connected = caller.connected,
                     .in_this_process = caller.is_this_process,
-                    .timing = declared_timing(request)});
+                    .timing = declared_timing(request),
+                    .disk_speeds = request.ottla_disk_speeds});
 }
 
 bool is_from_nodes(ApiKey key) { return request_kind(key) == RequestKind::from_node; }

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 
+#include "base/uuid.h"
 #include "controller/event_counters.h"
+#include "metadata/slow_disks.h"
 
 namespace ottla::controller {
 namespace {
@@ -75,6 +77,21 @@ void tell_unclean_elections(const metadata::MetadataChanges& changes,
                                 count, fmt::join(named, ", "), count > kMostNamed ? ", ..." : "")});
 }
 
+void tell_slow_disks(const metadata::SlowDisks& before,
+                     const metadata::SlowDisks& after,
+                     std::vector<BrokerNews>& news) {
+    const auto tell = [&news](const auto& some, const auto& others, LogLevel level,
+                              std::string_view what) {
+        for (const metadata::SlowDisks::Disk& disk : some.all()) {
+            if (others.has(disk.broker, disk.directory)) continue;
+            news.push_back({level, fmt::format("log directory {} of broker {} {}",
+                                               to_string(disk.directory), disk.broker.value(), what)});
+        }
+    };
+    tell(after, before, LogLevel::warning, "is slow: its replicas leave the ISRs that can spare them");
+    tell(before, after, LogLevel::info, "no longer counts as slow");
+}
+
 }  // namespace
 
 std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
@@ -106,6 +123,7 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
                                         leadership(lost_by(id, changes)))});
         }
     }
+    tell_slow_disks(metadata::SlowDisks(before), metadata::SlowDisks(after), news);
     tell_unclean_elections(changes, news);
     return news;
 }

@@ -270,6 +270,17 @@ bool BrokerSessions::is_undeclared(const metadata::Broker& broker) const {
            !session->last.timing;
 }
 
+std::span<const DiskSpeed> BrokerSessions::disk_speeds(const metadata::Broker& broker) const {
+    const Session* const session = find(broker);
+    if (session == nullptr) return {};
+    return session->last.disk_speeds;
+}
+
+Duration BrokerSessions::time_leaving(const metadata::Broker& broker) const {
+    const Session* const session = find(broker);
+    return session != nullptr && session->leaving ? now_ - *session->leaving : Duration();
+}
+
 void BrokerSessions::leaves(BrokerId id, BrokerEpoch epoch, Offset next, size_t records) {
     Session& session = of(id, epoch);
     // The first time it may have been the controller before who moved them.

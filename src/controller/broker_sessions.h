@@ -25,6 +25,8 @@
 
 #include <map>
 #include <optional>
+#include <span>
+#include <vector>
 
 #include "base/rhythm.h"
 #include "controller/heartbeat_timing.h"
@@ -32,6 +34,8 @@
 #include "ottla/types.h"
 
 namespace ottla::controller {
+
+using DiskSpeed = protocol::BrokerHeartbeatRequest::OttlaDiskSpeed;
 
 class BrokerSessions {
 public:
@@ -61,6 +65,7 @@ public:
         Instant connected{};
         bool in_this_process = false;
         std::optional<HeartbeatTiming> timing{};
+        std::vector<DiskSpeed> disk_speeds{};
     };
     /// A heartbeat of this incarnation.
     void heard(BrokerId id, BrokerEpoch epoch, const Sign& sign);
@@ -93,6 +98,11 @@ public:
     /// It was heard in this term and declares no timing, as Apache Kafka's brokers do not.
     [[nodiscard]] bool is_undeclared(const metadata::Broker& broker) const;
 
+    /// By its last heartbeat, which is current only if it `is_heard`.
+    [[nodiscard]] std::span<const DiskSpeed> disk_speeds(const metadata::Broker& broker) const;
+
+    /// Since it first asked to stop; zero if it has not.
+    [[nodiscard]] Duration time_leaving(const metadata::Broker& broker) const;
     /// It wants to stop, and says so again until it may. `records`, from `next` on, take leadership from it.
     void leaves(BrokerId id, BrokerEpoch epoch, Offset next, size_t records);
     /// Do the others act on that, or did they have time enough? Clients would still be sent to a broker that is

@@ -61,6 +61,7 @@ Controller::Controller(const Controller& other, Collisions collisions)
       faults_(other.faults_),
       effective_(other.effective_),
       image_(other.image_),
+      slow_disks_(other.slow_disks_),
       sessions_(other.sessions_),
       replaced_incarnations_(other.replaced_incarnations_),
       collisions_(std::move(collisions)) {}
@@ -96,7 +97,8 @@ ElectionView Controller::view() const {
         .min_insync_replicas = static_cast<int32_t>(settings().number(setting::kMinInsyncReplicas)),
         .unclean_elections = settings().flag(setting::kUncleanLeaderElectionEnable),
         .sessions = &sessions_,
-        .faults = faults_};
+        .faults = faults_,
+        .slow_disks = &slow_disks_};
 }
 
 ElectionView Controller::view_of_leaving(BrokerId broker) const {

@@ -178,6 +178,7 @@ private:
     TestFaults faults_;
     metadata::EffectiveSettings effective_;
     metadata::MetadataImage image_;
+    metadata::SlowDisks slow_disks_;
     BrokerSessions sessions_;
     /// Per broker, the last incarnation that this controller saw replaced. It never registers again.
     std::map<BrokerId, Uuid> replaced_incarnations_;

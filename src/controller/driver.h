@@ -139,6 +139,7 @@ public:
     [[nodiscard]] bool hears_other_cluster() const { return raft_->hears_other_cluster(); }
     /// Of the metadata log; kNever: nothing is being written.
     [[nodiscard]] Instant writing_since() const { return raft_->busy_since(); }
+    [[nodiscard]] storage::DiskActivity take_disk_activity() { return raft_->take_activity(); }
     [[nodiscard]] bool is_active() const {
         return raft_->is_leader() && raft_->raft().epoch() == office_;
     }

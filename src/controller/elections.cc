@@ -38,6 +38,15 @@ bool ElectionView::may_lead(const metadata::Partition& partition, BrokerId broke
     return !loses_it && serves(*image.broker(broker), directory);
 }
 
+int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topic) {
+    const auto& overrides = view.image.config(metadata::ResourceType::topic, topic.name);
+    int32_t needed = view.min_insync_replicas;
+    if (const auto own = topic_override(overrides, topic_setting::kMinInsyncReplicas)) {
+        std::from_chars(own->data(), own->data() + own->size(), needed);
+    }
+    return std::max(needed, 1);
+}
+
 namespace {
 
 using metadata::kLeaderUnchanged;
@@ -60,15 +69,6 @@ struct Target {
     std::vector<BrokerId> last_known;
     int8_t recovery_state = 0;
 };
-
-int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topic) {
-    const auto& overrides = view.image.config(metadata::ResourceType::topic, topic.name);
-    int32_t needed = view.min_insync_replicas;
-    if (const auto own = topic_override(overrides, topic_setting::kMinInsyncReplicas)) {
-        std::from_chars(own->data(), own->data() + own->size(), needed);
-    }
-    return std::max(needed, 1);
-}
 
 /// It is known to have the records.
 bool vouches(const ElectionView& view, const metadata::Partition& partition, BrokerId broker) {
@@ -148,6 +148,15 @@ void choose_leader(const ElectionView& view,
             prefers ? goal.replicas.front()
                     : first([&](BrokerId one) { return electable(one) && view.is_heard(one); });
         if (target.leader == kNoBroker) target.leader = first(electable);
+    }
+    if (target.leader != kNoBroker && view.is_slow(before, target.leader)) {
+        const auto is_faster = [&](BrokerId one) {
+            return electable(one) && view.is_heard(one) && !view.is_slow(before, one);
+        };
+        // A preferred election on a slow disk leaves the leader as it is.
+        const bool stays = std::ranges::count(goal.replicas, before.leader) > 0 && is_faster(before.leader);
+        const BrokerId faster = stays ? before.leader : first(is_faster);
+        if (faster != kNoBroker) target.leader = faster;
     }
     const bool last_resort = view.image.keeps_eligible_replicas() && pool.empty() &&
                              before.last_known_eligible.size() == 1 &&

@@ -16,6 +16,8 @@
 // last leader does, marked as recovering. Without the feature elections are clean, unless somebody
 // asks for an unclean one or the topic allows them (unclean.leader.election.enable).
 //
+// A replica on a slow disk (slow_disks.h) leads only if no other member of the ISR can.
+//
 // A change of replicas (KIP-455) passes through here too: the new ones are added first, and what is to
 // go leaves when all of them are in sync.
 // pure
@@ -27,6 +29,7 @@
 
 #include "controller/broker_sessions.h"
 #include "metadata/image.h"
+#include "metadata/slow_disks.h"
 #include "ottla/test_faults.h"
 #include "protocol/metadata_records.h"
 
@@ -49,11 +52,16 @@ struct ElectionView {
     /// `leaving` only loses its replicas in these directories; empty: all of them.
     std::span<const Uuid> lost_directories = {};
     TestFaults faults = {};
+    /// Null: there are none.
+    const metadata::SlowDisks* slow_disks = nullptr;
 
     [[nodiscard]] bool may_lead(const metadata::Partition& partition, BrokerId broker) const;
     /// Registered, active, and not one that leaves with all its replicas.
     [[nodiscard]] bool is_there(BrokerId broker) const;
     [[nodiscard]] bool is_heard(BrokerId broker) const;
+    [[nodiscard]] bool is_slow(const metadata::Partition& partition, BrokerId broker) const {
+        return slow_disks != nullptr && slow_disks->has_replica(partition, broker);
+    }
 };
 
 /// How a leader is chosen (KIP-460).
@@ -92,6 +100,8 @@ std::optional<protocol::PartitionChangeRecord> elect(const ElectionView& view,
 /// Of every partition that `leaving` or `coming` makes a difference to.
 void append_elections(const ElectionView& view, std::vector<protocol::MetadataRecord>& records);
 
+/// min.insync.replicas of this topic.
+int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topic);
 /// unclean.leader.election.enable of this topic.
 bool allows_unclean_elections(const ElectionView& view, const metadata::Topic& topic);
 /// Does the broker lead any partition?

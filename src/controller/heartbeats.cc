@@ -7,6 +7,7 @@
 #include "controller/broker_records.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
+#include "controller/slow_disks.h"
 #include "metadata/features.h"
 
 namespace ottla::controller {
@@ -74,13 +75,14 @@ bool Controller::lose(const metadata::Broker& broker,
 
 void Controller::shut_down(const metadata::Broker& broker,
                            Decision<BrokerHeartbeatResponse>& decision) const {
-    if (!broker.fenced && leads_any(image_, broker.id)) {
+    const bool waits = !broker.fenced && awaits_slow_replicas(view(), broker);
+    if (waits || (!broker.fenced && leads_any(image_, broker.id))) {
         if (!broker.in_controlled_shutdown) {
             auto record = change_of(broker);
             record.in_controlled_shutdown = kSet;
             decision.records.emplace_back(std::move(record));
         }
-        append_elections(view_of_leaving(broker.id), decision.records);
+        if (!waits) append_elections(view_of_leaving(broker.id), decision.records);
         return;
     }
     const bool moved = broker.in_controlled_shutdown && !broker.fenced;

@@ -73,7 +73,15 @@ ErrorCode check_isr(const ElectionView& view,
     }
     const bool eligible =
         std::ranges::all_of(isr, [&](const auto& state) { return is_eligible(view, now, state); });
-    return eligible ? ErrorCode::none : ErrorCode::ineligible_replica;
+    // The leader counts the members that stay before it drops a slow one, and may not know that one of them is stopping.
+    const bool drops_slow = std::ranges::any_of(now.isr, [&](BrokerId one) {
+        return view.is_slow(now, one) && std::ranges::count(members, one) == 0;
+    });
+    const auto stays = [&](BrokerId one) {
+        return is_active(view.image, one) && view.may_lead(now, one);
+    };
+    const bool is_stale = drops_slow && !std::ranges::all_of(members, stays);
+    return eligible && !is_stale ? ErrorCode::none : ErrorCode::ineligible_replica;
 }
 
 /// The partition as the leader will know it, behind `change`.

@@ -155,7 +155,8 @@ Status elect_one(const ElectionView& view,
     const BrokerId elected{change ? change->leader : kLeaderUnchanged};
     if (prefers ? elected != partition->replicas.front() : elected.value() < 0) {
         return prefers ? fail(ErrorCode::preferred_leader_not_available,
-                              "The preferred leader is fenced, shutting down or not in the ISR.")
+                              "The preferred leader is fenced, shutting down, on a slow disk or not "
+                              "in the ISR.")
                        : fail(ErrorCode::eligible_leaders_not_available,
                               "No replica of the partition is on a live broker.");
     }

@@ -334,6 +334,7 @@ void Controller::load(const metadata::MetadataImage& committed) {
 
 void Controller::load_image(const metadata::MetadataImage& committed) {
     image_ = committed;
+    slow_disks_ = metadata::SlowDisks(image_);
     replaced_incarnations_.clear();
     effective_ = effective_.at(image_);
 }
@@ -383,6 +384,7 @@ void Controller::adopt(const Transition& transition) {
         replaced_incarnations_[id] = known->incarnation;
     }
     image_ = *transition.image;
+    slow_disks_ = metadata::SlowDisks(image_);
     if (effective_.are_touched_by(transition.changes.configs)) effective_ = effective_.at(image_);
 }
 

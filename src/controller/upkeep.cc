@@ -10,6 +10,7 @@
 #include "base/interval.h"
 #include "base/settings/replication.h"
 #include "controller/placement.h"
+#include "controller/slow_disks.h"
 #include "controller/trash.h"
 #include "metadata/extensions.h"
 
@@ -21,6 +22,8 @@ using MetadataRecords = std::vector<protocol::MetadataRecord>;
 /// A broker has been live for this long before it gets leaderships back.
 constexpr Duration kReturnDelay = std::chrono::seconds(3);
 constexpr Duration kReturnCheckInterval = std::chrono::seconds(1);
+/// Elections avoid slow disks by themselves. This finds new partitions, and members that were not heard at first.
+constexpr Duration kSlowLeaderCheckInterval = std::chrono::milliseconds(500);
 /// More returns in a row than this are a crash loop.
 constexpr int kMaxReturns = 3;
 
@@ -153,7 +156,7 @@ void Upkeep::note_returns(const Controller& controller, Instant now) {
     std::erase_if(returns_, [&image](const auto& one) { return !image.broker(one.first); });
     for (const auto& [id, broker] : image.brokers) {
         Return& known = returns_[id];
-        if (!is_active(image, id)) {
+        if (!is_active(image, id) || controller.view().slow_disks->has_any_of(id)) {
             known.live_since.reset();
             known.awaits_leaderships = false;
         } else if (!known.live_since) {
@@ -201,6 +204,14 @@ MetadataRecords Upkeep::next(const Controller& controller, Instant now) {
     note_returns(controller, now);
     if (MetadataRecords records = controller.fence_silent(); !records.empty()) return records;
     const ElectionView view = controller.view();
+    if (MetadataRecords records = update_slow_disks(view); !records.empty()) {
+        next_slow_leader_check_ = now;
+        return records;
+    }
+    if (!view.slow_disks->empty() && now >= next_slow_leader_check_) {
+        if (MetadataRecords records = move_slow_leaders(view); !records.empty()) return records;
+        next_slow_leader_check_ = now + kSlowLeaderCheckInterval;
+    }
     if (MetadataRecords records = grow_internal_topics(view, controller.settings());
         !records.empty()) {
         return records;

@@ -2,6 +2,7 @@
 // Upkeep: what the active controller does without being asked, one step at a time:
 //
 //   silence    fences who was not heard for a session (broker_sessions.h), so that others lead its partitions
+//   slow disks marks them, and moves leaders away from them (slow_disks.h)
 //   growth     gives internal topics the replicas that they are configured with, once there are brokers for them:
 //              they were made when the first node was alone
 //   balance    every leader.imbalance.check.interval.seconds, where auto.leader.rebalance.enable: the preferred
@@ -44,7 +45,7 @@ public:
 
 private:
     struct Return {
-        /// Nothing while it is fenced or stopping.
+        /// Nothing while it is fenced or stopping, or has a slow disk.
         std::optional<Instant> live_since;
         Instant last_return{};
         /// Returns that each followed the last one within the interval.
@@ -59,6 +60,7 @@ private:
                                                              Instant now);
 
     Instant balanced_{};
+    Instant next_slow_leader_check_{};
     std::map<BrokerId, Return> returns_;
     Instant next_return_check_ = kNever;
     /// Of the last look at the trash.

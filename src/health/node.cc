@@ -72,6 +72,22 @@ std::optional<Condition> judge_disk(const Disk& disk) {
                           "retention.ms, or move partitions with `ottla topic reassign`");
 }
 
+std::optional<Condition> judge_disk_speed(const DiskSpeed& disk) {
+    if (disk.slow_commit_ms > 0) {
+        return make_condition(
+            "disk", Verdict::good,
+            fmt::format("the disk of {} is slow: a commit takes {} ms instead of {} ms",
+                        disk.directory, disk.slow_commit_ms, disk.usual_commit_ms),
+            "check the volume, and what else uses it. Replicas that have left their ISR return by "
+            "themselves when the disk has recovered");
+    }
+    if (!disk.has_long_syncs) return std::nullopt;
+    return make_condition(
+        "disk", Verdict::good,
+        fmt::format("syncs to the disk of {} take more than 250 ms", disk.directory),
+        "producers wait for them: use a faster volume, or move partitions to other disks");
+}
+
 std::optional<Condition> judge_certificate(const Certificate& certificate) {
     constexpr int64_t kWarningDays = 30;
     const int64_t days = certificate.seconds_left / 86'400;
@@ -118,6 +134,9 @@ std::vector<Condition> NodeState::conditions() const {
     }
     for (const Disk& disk : disks) {
         if (auto condition = judge_disk(disk)) found.push_back(*std::move(condition));
+    }
+    for (const DiskSpeed& disk : disk_speeds) {
+        if (auto condition = judge_disk_speed(disk)) found.push_back(*std::move(condition));
     }
     for (const Certificate& certificate : certificates) {
         if (auto condition = judge_certificate(certificate)) found.push_back(*std::move(condition));

@@ -40,6 +40,16 @@ struct Disk {
 };
 std::optional<Condition> judge_disk(const Disk& disk);
 
+struct DiskSpeed {
+    std::string directory;
+    /// 0 unless the disk has turned slow for its load.
+    int64_t slow_commit_ms = 0;
+    int64_t usual_commit_ms = 0;
+    /// Its syncs exceed the limit of the alert OttlaSyncsAreSlow, perhaps because it is busy.
+    bool has_long_syncs = false;
+};
+std::optional<Condition> judge_disk_speed(const DiskSpeed& disk);
+
 struct Certificate {
     std::string owner;
     int64_t seconds_left = 0;
@@ -56,6 +66,7 @@ struct NodeState {
     bool is_broker = true;
     bool is_fenced = true;
     int64_t replicas = 0;
+    /// Without those that are outside their ISR only because their disk is slow.
     Tally out_of_sync;
     /// Their OAUTHBEARER logins wait for the issuer's keys.
     std::vector<std::string> listeners_without_keys;
@@ -75,6 +86,7 @@ struct NodeState {
     /// Share groups and partitions whose queue does not reach records that are due.
     Tally late_queues;
     std::vector<Disk> disks;
+    std::vector<DiskSpeed> disk_speeds;
     std::vector<Certificate> certificates;
     int64_t corrupt_files = 0;
     int64_t uncleanable_partitions = 0;

@@ -12,6 +12,8 @@ ottla_module(node PROTOCOL COLD
         membership/node_registration.cc membership/quorum_watch.cc membership/registrations.cc membership/stall_watch.cc
         membership/traffic_meter.cc
         membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
+    UNIT membership/disk_speed.cc
+    UNIT membership/slow_disk_watch.cc
     UNIT partitions/trash.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc
         listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc)

@@ -186,6 +186,7 @@ private:
         }
         state.hears_other_cluster =
             !report.voters.empty() && node_->quorum().driver().hears_other_cluster();
+        state.disk_speeds = node_->disk_speeds();
         state.unexplained_logs = node_->trash().unexplained();
         state.listeners_without_keys = controller_server_->listeners_without_keys();
         co_return state;

@@ -131,9 +131,9 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(lifecycle_.retries()));
     co_await recovery_.finish();
     runtime.spawn(watch_.log_outages());
+    metadata_.watch_stalls();
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));
-        metadata_.watch_stalls();
         runtime.spawn(report_usage(lifecycle_, control_, frontend_, membership_));
     }
     requests_.assign_misplaced();

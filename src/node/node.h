@@ -56,6 +56,7 @@ public:
     [[nodiscard]] Trash& trash() { return partitions_.trash(); }
     [[nodiscard]] QuorumMember& quorum() { return quorum_; }
     [[nodiscard]] NodeRegistration& registration() { return registration_; }
+    [[nodiscard]] std::vector<health::DiskSpeed> disk_speeds() const { return metadata_.disk_speeds(); }
     [[nodiscard]] broker::NodeReport report() const { return requests_.report(); }
 
 private:

@@ -287,7 +287,9 @@ Task<Status> RaftDriver::append(std::vector<Buffer> batches) {
         group_bytes += batch.size();
         group.push_back(std::move(batch));
     }
+    const Instant began = ports_.runtime.now();
     CO_TRY_STATUS(co_await log_->append(std::move(group)));
+    activity_.add_commit(group_bytes, ports_.runtime.now() - began);
     raft_.persisted(log_->end());
     co_return Status();
 }

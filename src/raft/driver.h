@@ -25,6 +25,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "ottla/log.h"
 #include "ottla/ports.h"
@@ -39,6 +40,7 @@
 #include "raft/quorum_timeouts.h"
 #include "raft/raft.h"
 #include "raft/recent_batches.h"
+#include "storage/journal/disk_activity.h"
 
 namespace ottla::raft {
 
@@ -150,6 +152,8 @@ public:
     Task<Status> raise_kraft_version(int16_t level);
     /// When the loop began the writes that it waits for; kNever: it waits for none.
     [[nodiscard]] Instant busy_since() const { return busy_since_; }
+    /// The appends since the last call.
+    [[nodiscard]] storage::DiskActivity take_activity() { return std::exchange(activity_, {}); }
     /// Leads no more; stands for a new epoch as soon as it may.
     void resign();
     /// Ends the loop after what it is doing and closes the log cleanly; open proposals fail. One
@@ -236,6 +240,7 @@ private:
     /// Of Raft::promises(), those that are on the disk.
     uint64_t promises_kept_ = 0;
     Instant busy_since_ = kNever;
+    storage::DiskActivity activity_;
     /// For the loop: the core may have something to do.
     Event wake_;
     /// For who waits for a commit, an application or a promise.

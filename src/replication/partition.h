@@ -293,6 +293,10 @@ public:
     /// Nobody changes the log's end, and `position` promises nothing that a power cut could take back: it is
     /// durable, or below the leader's high watermark, where it commits nothing and joins no ISR.
     [[nodiscard]] bool may_fetch() const;
+    /// For how long this follower has lacked records that its leader has committed, as far as its fetches show.
+    [[nodiscard]] Duration time_behind() const {
+        return behind_since_ ? runtime_.now() - *behind_since_ : Duration();
+    }
     [[nodiscard]] FollowerPosition position() const;
     /// Whole batches as the leader has them. would_block: the journal took only some, or none; corrupt: a
     /// checksum is wrong, and what stands before it was taken.
@@ -382,6 +386,7 @@ private:
     LeaderEpoch led_since_ = kNoLeaderEpoch;
     /// The leader's, while it follows.
     Offset leaders_high_watermark_{0};
+    std::optional<Instant> behind_since_;
     bool is_reshaping_ = false;
     uint32_t unsynced_starts_ = 0;
     uint32_t remote_wakeups_ = 0;

@@ -76,6 +76,11 @@ void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_
         witness_durable_end();
     }
     leaders_high_watermark_ = std::max(leaders_high_watermark_, high_watermark);
+    if (log_.log_end() >= high_watermark) {
+        behind_since_.reset();
+    } else if (!behind_since_) {
+        behind_since_ = runtime_.now();
+    }
     follow_high_watermark();
     if (deletes) watches_.stir();  // Consumers that read here.
     if (deletes) runtime_.spawn(report_start());

@@ -4,7 +4,7 @@
 namespace ottla::replication {
 
 ActiveBrokersPtr active_brokers(const metadata::MetadataImage& image) {
-    ActiveBrokers active{.image_end = image.end};
+    ActiveBrokers active{.slow_disks = metadata::SlowDisks(image), .image_end = image.end};
     for (const auto& [id, broker] : image.brokers) {
         if (broker->fenced || broker->in_controlled_shutdown) continue;
         active.by_id[id] = {broker->epoch, broker->rack.value_or("")};
@@ -19,7 +19,8 @@ Leadership leadership_of(const metadata::Partition& partition, ActiveBrokersPtr 
             .replicas = partition.replicas,
             .in_sync_replicas = partition.isr,
             .eligible = partition.eligible,
-            .active = std::move(active)};
+            .active = std::move(active),
+            .directories = partition.directories};
 }
 
 }  // namespace ottla::replication

@@ -26,7 +26,7 @@ Repair::Step Repair::next(const metadata::Partition& partition,
     const auto peers = std::ssize(partition.isr) - std::ranges::count(partition.isr, self);
     const bool has_leader = partition.leader != kNoBroker;
     const bool can_copy = has_leader && peers >= std::max(min_in_sync, 2);
-    const bool gives_way = full_since_ && has_leader && peers >= std::max(min_in_sync, 1);
+    const bool gives_way = full_since_ && has_leader && peers > 0 && peers + slow_peers_ >= min_in_sync;
     if (partition.directory_of(self) != metadata::kLostDirectory) {
         if ((!damage_ && !full_since_) || partition.replicas.size() == 1) return Step::done;
         const bool leads = partition.leader == self;

@@ -34,6 +34,8 @@ public:
     void set_lacks_space(bool lacks, Instant now) {
         full_since_ = lacks ? full_since_.value_or(now) : std::optional<Instant>();
     }
+    /// Told before each `next`: the other replicas that are outside the ISR for a slow disk, and return when needed.
+    void set_slow_peers(int64_t count) { slow_peers_ = count; }
     [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
 
     [[nodiscard]] Step next(const metadata::Partition& partition,
@@ -62,6 +64,7 @@ private:
     bool is_returning_ = true;
     Instant not_before_;
     int64_t damaged_returns_ = 0;
+    int64_t slow_peers_ = 0;
 };
 
 }  // namespace ottla::replication

@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 constexpr Duration kAfterRefusal = 500ms;
 /// The high watermark waits no longer for a follower outside the ISR, which may have stopped getting ahead.
 constexpr Duration kNear = 1s;
+/// Whatever min.insync.replicas allows, a slow disk leaves no record on a single one.
+constexpr size_t kMinMembersBesideSlow = 2;
 
 bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
@@ -47,6 +49,12 @@ void renumber_refusals(auto& followers) {
 
 }  // namespace
 
+bool Leadership::is_on_slow_disk(BrokerId replica) const {
+    if (active == nullptr || active->slow_disks.empty()) return false;
+    const auto place = static_cast<size_t>(std::ranges::find(replicas, replica) - replicas.begin());
+    return active->slow_disks.has(replica, place < directories.size() ? directories[place] : Uuid());
+}
+
 ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership,
                                      int32_t min_in_sync,
                                      const OwnLog& log,
@@ -76,7 +84,7 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership,
     if (!take_isr(leadership.in_sync_replicas, leadership.partition_epoch)) return reconsider(now);
     // The high watermark moves first: it stood at the end of the follower that left, which could rejoin at once.
     Effects effects{.high_watermark = advance()};
-    effects.proposes = propose_joining(now);
+    effects.proposes = propose_joining(now) || propose_without_slow(now);
     return effects;
 }
 
@@ -88,6 +96,7 @@ void ReplicaSet::take_replicas(const Leadership& leadership, Instant now) {
         const auto [at, fresh] = followers_.try_emplace(replica);
         // A member of the ISR has a whole replica.lag.time.max.ms to report to a new leader.
         if (fresh && holds(leadership.in_sync_replicas, replica)) at->second.caught_up = now;
+        at->second.has_slow_disk = leadership.is_on_slow_disk(replica);
     }
 }
 
@@ -268,7 +277,7 @@ std::vector<ReplicaSet::Observed> ReplicaSet::observe() const {
 
 ReplicaSet::Effects ReplicaSet::reconsider(Instant now) {
     // Joining comes first, so that the high watermark does not pass a follower that has just reached it.
-    const bool proposes = propose_joining(now);
+    const bool proposes = propose_joining(now) || propose_without_slow(now);
     return {advance(), proposes};
 }
 
@@ -277,6 +286,7 @@ std::optional<Offset> ReplicaSet::advance() {
     Offset lowest = own_end_;
     for (const auto& [id, follower] : followers_) {
         const bool is_awaited = follower.is_near && may_join(id, follower);
+        if (follower.has_slow_disk && terms_->faults.planted("commit-past-slow-member")) continue;
         if (is_awaited || may_be_elected(id)) lowest = std::min(lowest, follower.end);
     }
     if (lowest <= high_watermark_) return std::nullopt;
@@ -298,6 +308,7 @@ bool ReplicaSet::propose_joining(Instant now) {
     std::ranges::sort(joining);
     std::vector<BrokerId> members = isr_;
     for (const auto& [refusals, id] : joining) {
+        if (followers_.at(id).has_slow_disk && !needs(members, id)) continue;
         if (refusals == 0 || members.size() == isr_.size()) members.push_back(id);
     }
     propose(members);
@@ -318,6 +329,27 @@ bool ReplicaSet::propose_leaving(Offset log_end, Instant now) {
         }
     }
     if (members.size() == isr_.size()) return false;
+    propose(members);
+    return true;
+}
+
+bool ReplicaSet::propose_without_slow(Instant now) {
+    if (!leading_ || proposal_ || active_ == nullptr || active_->slow_disks.empty()) return false;
+    if (refused_at_ && now - *refused_at_ < kAfterRefusal) return false;
+    const auto may_leave = [this](const std::vector<BrokerId>& members, const auto& follower) {
+        return follower.second.has_slow_disk && holds(members, follower.first) &&
+               !needs(members, follower.first);
+    };
+    // Every fetch leads here, so the usual case allocates nothing.
+    if (std::ranges::none_of(followers_, [&](const auto& one) { return may_leave(isr_, one); }))
+        return false;
+    std::vector<BrokerId> members = isr_;
+    for (const auto& follower : followers_) {
+        if (may_leave(members, follower)) std::erase(members, follower.first);
+    }
+    CHECK(members.size() >= std::max(effective_min_in_sync(), kMinMembersBesideSlow) ||
+              terms_->faults.planted("slow-disk-ignores-limits"),
+          "a slow disk takes no ISR below its limits");
     propose(members);
     return true;
 }
@@ -376,7 +408,26 @@ bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {
     const ActiveBroker* const broker = find_active(replica);
     if (follower.end == kNoOffset || broker == nullptr) return false;
     if (follower.log_start < deleted_before_) return false;
+    if (follower.has_slow_disk && !needs(isr_, replica)) return false;
     return follower.epoch == BrokerEpoch{-1} || follower.epoch == broker->epoch;
+}
+
+// A member that is not active is about to leave, so a slow replica returns before that member has stopped.
+bool ReplicaSet::needs(const std::vector<BrokerId>& members, BrokerId replica) const {
+    if (terms_->faults.planted("slow-disk-ignores-limits")) return false;
+    if (terms_->faults.planted("slow-replica-stays-out") && !holds(members, replica)) return false;
+    const ActiveBroker* const own = find_active(replica);
+    const ActiveBroker* first = nullptr;
+    size_t others = 0;
+    bool has_two_racks = false;
+    for (const BrokerId id : members) {
+        const ActiveBroker* const other = id == replica ? nullptr : find_active(id);
+        if (other == nullptr) continue;
+        if (others++ == 0) first = other;
+        has_two_racks = has_two_racks || other->rack != first->rack;
+    }
+    if (others < std::max(effective_min_in_sync(), kMinMembersBesideSlow)) return true;
+    return !has_two_racks && own != nullptr && own->rack != first->rack;
 }
 
 bool ReplicaSet::has_caught_up(const Follower& follower, Instant now, Duration within) {

@@ -9,6 +9,8 @@
 //                    metadata shows as active with the broker epoch of its fetch (KIP-903). After a refusal,
 //                    followers are proposed one at a time, because the controller does not say which one it refused
 //   leaving it       a follower that has not caught up within replica.lag.time.max.ms
+//   slow disks       a follower on a disk that the metadata marks as slow leaves the ISR and stays out, unless it is
+//                    needed: without it the active members would be fewer than min ISR or two, or all in one rack
 //   deleted records  do not come back with another leader: DeleteRecords waits for every replica that is active or can
 //                    be elected, and the others do not join before they have reported the new start
 //
@@ -31,6 +33,7 @@
 #include <tuple>
 #include <vector>
 
+#include "metadata/slow_disks.h"
 #include "ottla/result.h"
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
@@ -48,6 +51,7 @@ struct ActiveBroker {
 /// The active brokers of one metadata image. Immutable, and shared by all partitions.
 struct ActiveBrokers {
     std::map<BrokerId, ActiveBroker> by_id;
+    metadata::SlowDisks slow_disks{};
     /// The end offset of that image: tells the newer of two.
     Offset image_end{0};
 };
@@ -64,6 +68,10 @@ struct Leadership {
     std::vector<BrokerId> eligible;
     /// Null: no broker is active.
     ActiveBrokersPtr active;
+    /// In the order of `replicas`; one that is missing is not assigned.
+    std::vector<Uuid> directories{};
+
+    [[nodiscard]] bool is_on_slow_disk(BrokerId replica) const;
     bool operator==(const Leadership&) const = default;
 };
 
@@ -197,13 +205,14 @@ private:
         bool is_silent = false;
         /// It caught up a short while ago: the high watermark waits for it although it is not in sync yet.
         bool is_near = false;
+        bool has_slow_disk = false;
         /// 0 unless the controller has refused it since it was in sync; else its turn among the refused, from 1.
         uint32_t refusals = 0;
         /// Ignores the fields that only measure its lag: tests/sim/search has no clock.
         bool operator==(const Follower& other) const {
-            return std::tie(epoch, end, log_start, is_silent, is_near, refusals) ==
+            return std::tie(epoch, end, log_start, is_silent, is_near, has_slow_disk, refusals) ==
                    std::tie(other.epoch, other.end, other.log_start, other.is_silent, other.is_near,
-                            other.refusals);
+                            other.has_slow_disk, other.refusals);
         }
     };
 
@@ -216,6 +225,7 @@ private:
     std::optional<Offset> advance();
     bool propose_joining(Instant now);
     bool propose_leaving(Offset log_end, Instant now);
+    bool propose_without_slow(Instant now);
     void propose(const std::vector<BrokerId>& members);
     void propose_current_isr();
     [[nodiscard]] BrokerEpoch epoch_of(BrokerId replica) const;
@@ -226,6 +236,8 @@ private:
     [[nodiscard]] bool counts(BrokerId replica) const;
     [[nodiscard]] bool may_be_elected(BrokerId replica) const;
     [[nodiscard]] bool may_join(BrokerId replica, const Follower& follower) const;
+    /// Whether an ISR of `members` needs that replica, however slow its disk is. `members` may have it or not.
+    [[nodiscard]] bool needs(const std::vector<BrokerId>& members, BrokerId replica) const;
     [[nodiscard]] static bool has_caught_up(const Follower& follower, Instant now, Duration within);
 
     BrokerId self_;

@@ -49,6 +49,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"commit-old-generation",
      {"quorum-groups", "quorum-streams", "groups"},
      {"and now the group has read", "is active twice"}},
+    // The high watermark does not wait for a follower on a slow disk, although it is still in the ISR.
+    {"commit-past-slow-member", {"slow-disk"}, {kCommittedRecordLost}},
     // The quorum's leader commits what is durable on its own disk.
     {"commit-without-majority", {"quorum"}, {"another committed batch"}},
     // The schema registry responds to a change before its records are committed.
@@ -187,6 +189,20 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"shrink-isr-unconfirmed", {"quorum"}, {kCommittedRecordLost}},
     // A share partition takes the holes between its stored ranges for finished records.
     {"skip-share-state-holes", {"quorum-share"}, {"has no dead letter"}},
+    // A replica on a slow disk leaves every ISR.
+    {"slow-disk-ignores-limits", {"slow-disk"}, {"below its limits"}},
+    // A disk counts as slow whenever its commits are long.
+    {"slow-disk-ignores-load", {"slow-disk"}, {"no disk is slower than its load"}},
+    // The hold time of a slow disk does not grow with relapses.
+    {"slow-disk-without-backoff", {"slow-disk"}, {"keeps changing"}},
+    // The controller marks a slow disk although all others are slow too.
+    {"slow-disk-without-peers", {"slow-disk"}, {"no disk is slower than its load"}},
+    // A replica on a slow disk does not return to an ISR that needs it.
+    {"slow-replica-stays-out",
+     {"slow-disk"},
+     {"does not return", "takes no record", "below its limits"}},
+    // A broker stops without waiting for the replicas on a slow disk to take its place.
+    {"stop-before-slow-replica", {"slow-disk"}, {"below its limits"}},
     // A cleaned segment takes the place of older ones before it is synced.
     {"swap-before-sync", {"storage", "points"}, {kFileCorrupt}},
     // A checkpoint leaves out the segments that a roll closed.

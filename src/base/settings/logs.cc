@@ -176,6 +176,10 @@ constexpr Setting kLogsRows[] = {
      "checksums; 0 disables scrubbing."},
     {kOttlaScrubIntervalMs, int64, "604800000", "1000..", kStatic,
      "The interval between the starts of two scrubs of all closed segments."},
+    {kOttlaSlowDiskHandoverEnable, boolean, "true", "", kDynamic,
+     "Whether the replicas on a disk that has turned slow hand over their leadership and leave the "
+     "ISR, as far as min.insync.replicas allows, and an active controller on such a disk resigns. "
+     "A slow disk is reported either way."},
     {kOttlaTrashRetentionMs, int64, kUnset, "0..", kDynamic,
      "How long a deleted topic can be undeleted; 0 turns the trash off and empties it. Unset, it "
      "is "

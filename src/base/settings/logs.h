@@ -27,6 +27,7 @@ inline constexpr FlagKey kOttlaReadThrottleEnable{"ottla.read.throttle.enable"};
 inline constexpr FlagKey kOttlaRebuildLostDirectories{"ottla.rebuild.lost.directories"};
 inline constexpr NumberKey kOttlaScrubBytesPerSecond{"ottla.scrub.bytes.per.second"};
 inline constexpr NumberKey kOttlaScrubIntervalMs{"ottla.scrub.interval.ms"};
+inline constexpr FlagKey kOttlaSlowDiskHandoverEnable{"ottla.slow.disk.handover.enable"};
 inline constexpr NumberKey kOttlaTrashRetentionMs{"ottla.trash.retention.ms"};
 
 }  // namespace ottla::setting

@@ -67,7 +67,9 @@ void Balancer::observe(Instant now) {
     BalancerOptions options = BalancerOptions::from(controller_.settings(), image);
     if (controller_.view().faults.planted("repair-without-delay")) options.repair_delay = {};
     options.resists_swings = !controller_.view().faults.planted("balancer-follows-swings");
-    if (options == options_ && brokers_.is_same(image.brokers)) return;
+    const metadata::SlowDisks& slow_disks = *controller_.view().slow_disks;
+    if (options == options_ && brokers_.is_same(image.brokers) && slow_disks_ == slow_disks) return;
+    slow_disks_ = slow_disks;
     is_stale_ = true;
     // With other brokers, a return is no longer a step back.
     if (image.brokers.size() != brokers_.size() || options.decommission != options_.decommission)
@@ -204,7 +206,8 @@ void Balancer::start_moves(std::vector<BalancerMove>& running, Instant now, Effe
         if (partition == nullptr || partition->leader == kNoBroker ||
             !partition->adding_replicas.empty() || !partition->removing_replicas.empty() ||
             !std::ranges::equal(partition->replicas, planned.before, {}, &BrokerId::value) ||
-            (move.goal == Goal::repair && partition->in_isr(move.from)))
+            (move.goal == Goal::repair && partition->in_isr(move.from)) ||
+            slow_disks_.has_any_of(move.to))
             return true;
         if (planned.is_for_load && options_.resists_swings &&
             seen_.departures.size() < kMaxDepartures)

@@ -90,6 +90,7 @@ private:
     Observations seen_;
     decltype(metadata::MetadataImage::brokers) brokers_;
     std::set<BrokerId> active_;
+    metadata::SlowDisks slow_disks_;
     Plan plan_;
     bool is_stale_ = true;
     /// Those in the metadata may differ.

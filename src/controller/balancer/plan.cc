@@ -13,6 +13,7 @@
 #include "controller/balancer/stored_loads.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
+#include "metadata/slow_disks.h"
 #include "ottla/check.h"
 
 namespace ottla::balancer {
@@ -126,7 +127,7 @@ private:
 
     [[nodiscard]] bool is_target(BrokerId id) const {
         return controller::is_active(image_, id) && !controller::is_cordoned(image_, id) &&
-               !options_.decommission.contains(id);
+               !options_.decommission.contains(id) && !slow_disks_.has_any_of(id);
     }
 
     std::vector<Place> read_brokers() {
@@ -230,6 +231,9 @@ private:
         std::string why;
         if (const BrokerId awaited = awaited_broker(); awaited != kNoBroker) {
             why = fmt::format("broker {} is down", awaited.value());
+        } else if (!slow_disks_.empty()) {
+            why =
+                fmt::format("broker {} has a slow disk", slow_disks_.all().front().broker.value());
         } else if (const int64_t seconds =
                        wait_until(input_.seen.last_change + kQuietIntervals * options_.interval)) {
             why = fmt::format("the brokers or the controller have changed; it starts in {} s",
@@ -503,6 +507,7 @@ private:
 
     const PlanInput& input_;
     const metadata::MetadataImage& image_;
+    const metadata::SlowDisks slow_disks_{image_};
     const BalancerOptions& options_;
     Plan plan_;
     /// In the order of the placement's partitions.

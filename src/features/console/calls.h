@@ -35,7 +35,7 @@ public:
           node_view_(node_view),
           registry_(registry),
           history_(frontend),
-          recorder_(frontend, history_, lags) {}
+          recorder_(frontend, history_, lags, node_view) {}
 
     void on_metadata(const metadata::MetadataImage& /*image*/) override { recorder_.on_metadata(); }
 

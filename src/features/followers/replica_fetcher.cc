@@ -149,6 +149,7 @@ void ReplicaFetcher::take_news() {
 }
 
 void ReplicaFetcher::look_at(const PartitionKey& key) {
+    slow_.erase(key);
     const auto followed = followed_.find(key);
     const bool rests = followed == followed_.end() || followed->second.is_reshaping ||
                        followed->second.rests_until > runtime_.now();
@@ -161,7 +162,8 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
         return rest_until(key, runtime_.now() + pause);
     }
     session_.rests(key);
-    if (partition != nullptr && !partition->log().is_offline()) pending_.insert(key);
+    if (partition == nullptr || partition->log().is_offline()) return;
+    (replicas_.is_out_for_slow_disk(*partition) ? slow_ : pending_).insert(key);
 }
 
 Task<> ReplicaFetcher::run() {
@@ -301,7 +303,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     const Instant now = runtime_.now();
     Duration wait{};
     if (pending_.empty() && !session_.is_repeating()) wait = settings.max_wait;
-    if (connections_.expects_spare()) wait = std::min(wait, kShortPoll);
+    if (connections_.expects_spare() || !slow_.empty()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
     const int32_t most = request.max_bytes;

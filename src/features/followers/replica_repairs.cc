@@ -136,6 +136,11 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
     const int32_t min_in_sync = partition->config().min_in_sync;
     entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()),
                                  runtime_.now());
+    const metadata::SlowDisks slow(metadata_.image());
+    entry.repair.set_slow_peers(std::ranges::count_if(state->replicas, [&](BrokerId one) {
+        return one != self && !state->in_isr(one) && metadata_.image().is_alive(one) &&
+               slow.has_replica(*state, one);
+    }));
     switch (entry.repair.next(*state, self, min_in_sync, runtime_.now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;

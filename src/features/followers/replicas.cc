@@ -101,7 +101,7 @@ void Replicas::on_metadata(const metadata::MetadataImage& image) {
     }
     topics_ = image.topics;
     newest_topics_ = image.topics;
-    if (others) take_brokers(image);
+    if (others || (active_ && active_->slow_disks != metadata::SlowDisks(image))) take_brokers(image);
 }
 
 Task<> Replicas::resign() {
@@ -186,6 +186,14 @@ Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication:
     replication::FetchAnswer answer = co_await std::move(reading);
     if (is_throttled) rates_.record(ReplicationSide::leader, answer.records.size(), runtime.now());
     co_return answer;
+}
+
+bool Replicas::is_out_for_slow_disk(const Partition& partition) const {
+    if (!active_ || active_->slow_disks.empty() || is_in_sync(partition, node_.id)) return false;
+    const metadata::TopicPtr topic = metadata_.image().topic(partition.topic_id());
+    const metadata::Partition* const state =
+        topic ? topic->partition(partition.log_name().partition) : nullptr;
+    return state != nullptr && active_->slow_disks.has_replica(*state, node_.id);
 }
 
 Duration Replicas::pause_of(const Partition& partition) {

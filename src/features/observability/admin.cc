@@ -272,6 +272,11 @@ Task<std::vector<ShardView>> Admin::add_node(const health::NodeState& node, Expo
                   "Size of the disk of a log directory, in bytes.",
                   static_cast<double>(disk.total_bytes), labels);
     }
+    for (const health::DiskSpeed& disk : node.disk_speeds) {
+        out.gauge("ottla_log_directory_slow",
+                  "1 while the disk of a directory counts as slow for its load.",
+                  disk.slow_commit_ms > 0 ? 1 : 0, label("directory", disk.directory));
+    }
     co_await add_server_metrics(monitor_.frontend(), started_, out);
     co_return shards;
 }

@@ -13,6 +13,7 @@
 #include "config/node_facts.h"
 #include "health/mirrors.h"
 #include "metadata/extensions.h"
+#include "metadata/slow_disks.h"
 #include "ottla/metrics.h"
 #include "ottla/workers.h"
 #include "shard/controller_client.h"
@@ -112,6 +113,14 @@ Task<health::NodeState> HealthMonitor::readiness() {
     ClusterView counts = co_await count_partitions({});
     node.replicas = counts.replicas;
     node.out_of_sync = std::move(counts.behind);
+    if (!metadata::SlowDisks(services_.metadata.image()).has_any_of(services_.node.id))
+        co_return node;
+    for (uint32_t index = 0; index < services_.router.count(); ++index) {
+        auto work = [](ShardMonitor& there) { return there.replicas_outside(); };
+        ReplicasOutside outside = co_await shards_.on(ShardIndex{index}, work);
+        node.out_of_sync.count = std::max<int64_t>(node.out_of_sync.count - outside.standing_by, 0);
+        if (outside.others.count > 0) node.out_of_sync.names = std::move(outside.others.names);
+    }
     co_return node;
 }
 

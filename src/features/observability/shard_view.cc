@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include "config/node_facts.h"
+#include "metadata/slow_disks.h"
+#include "shard/metadata_view.h"
 #include "shard/partition_table.h"
 
 namespace ottla::admin {
@@ -34,6 +37,37 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
 
 Task<std::vector<std::string>> ShardMonitor::remote_problems() const {
     co_return frontend_.services().partitions.surroundings().remote->problems();
+}
+
+Task<ReplicasOutside> ShardMonitor::replicas_outside() {
+    const broker::Services& services = frontend_.services();
+    const metadata::ImagePtr image = services.metadata.image_pointer();
+    const metadata::SlowDisks slow(*image);
+    const Duration max_lag = services.partitions.surroundings().terms.max_lag;
+    const BrokerId self = services.node.id;
+    ReplicasOutside found;
+    const auto& all = partitions_.all();
+    size_t looked_at = 0;
+    for (auto at = all.begin(); at != all.end();) {
+        const broker::PartitionKey key = at->first;
+        const replication::Partition& partition = *at->second;
+        const TopicPartition& name = partition.log_name();
+        const metadata::Partition* const state = image->partition(name.topic, name.partition);
+        if (state != nullptr && state->has_replica(self) && !state->in_isr(self) &&
+            std::ranges::count(state->adding_replicas, self) == 0) {
+            const bool is_spare = std::ssize(state->isr) >= std::max(partition.config().min_in_sync, 2);
+            if (is_spare && slow.has_replica(*state, self) && partition.time_behind() <= max_lag) {
+                ++found.standing_by;
+            } else {
+                found.others.add(name.topic, name.partition.value());
+            }
+        }
+        ++at;
+        if (++looked_at % kPartitionsPerYield != 0) continue;
+        co_await runtime().yield();
+        at = all.upper_bound(key);
+    }
+    co_return found;
 }
 
 Task<ShardView> ShardMonitor::view() {

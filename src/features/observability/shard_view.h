@@ -10,6 +10,7 @@
 
 #include "contracts/client_metrics.h"
 #include "contracts/group_report.h"
+#include "health/partitions.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
 
@@ -27,6 +28,14 @@ struct ShardView {
     std::vector<broker::GroupPosition> positions;
     std::vector<broker::GroupRebalances> rebalances;
 };
+
+/// The replicas of one shard that are outside their ISR.
+struct ReplicasOutside {
+    /// They have left for a slow disk, keep up with their leaders, and are not needed.
+    int64_t standing_by = 0;
+    health::Tally others;
+};
+
 /// The part of observability that exists on every shard.
 class ShardMonitor final : public broker::Feature {
 public:
@@ -42,6 +51,7 @@ public:
           groups_(groups) {}
 
     Task<ShardView> view();
+    Task<ReplicasOutside> replicas_outside();
     /// On a data shard of a node with tiered storage.
     Task<std::vector<std::string>> remote_problems() const;
     /// Any thread may read them.

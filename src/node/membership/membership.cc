@@ -186,6 +186,14 @@ void Membership::applied(const metadata::MetadataImage& image) {
     if (!live_ || somebody_leaves) beat_now();
 }
 
+void Membership::report_disk_speeds(std::vector<Request::OttlaDiskSpeed> speeds) {
+    if (alone_) speeds.clear();
+    if (speeds == disk_speeds_) return;
+    disk_speeds_ = std::move(speeds);
+    // Only a controller in this process gets no heartbeats unless there is news.
+    if (quorum_.active_controller() == self_) beat_now();
+}
+
 void Membership::lost(const Uuid& directory) {
     lost_directories_.push_back(directory);
     beat_now();
@@ -366,6 +374,7 @@ Membership::Request Membership::heartbeat(const Line& line) const {
     request.want_fence = wants_fence_ || is_unreachable_;
     if (reports_cordoned_) request.cordoned_log_dirs = cordoned_;
     request.want_shut_down = leaving_;
+    request.ottla_disk_speeds = disk_speeds_;
     // Without another broker it would change nothing, but that they are missed when this one starts again.
     if (!alone_) request.offline_log_dirs = lost_directories_;
     return request;

@@ -77,6 +77,8 @@ public:
         usage_ = std::move(usage);
         for (auto& [id, line] : lines_) line.has_usage = false;
     }
+    /// Every heartbeat has them.
+    void report_disk_speeds(std::vector<protocol::BrokerHeartbeatRequest::OttlaDiskSpeed> speeds);
     void lost(const Uuid& directory);
     /// These directories take no new replicas (KIP-1066).
     void cordon(std::vector<Uuid> directories);
@@ -150,6 +152,7 @@ private:
     std::vector<Uuid> lost_directories_;
     std::vector<Uuid> cordoned_;
     Request::OttlaUsage usage_;
+    std::vector<Request::OttlaDiskSpeed> disk_speeds_;
     /// The metadata version knows cordoned directories, and this broker has some or had some.
     bool reports_cordoned_ = false;
     bool is_unreachable_ = false;

@@ -12,6 +12,8 @@
 namespace ottla::node {
 namespace {
 
+static_assert(DiskWatch::kTurn == DiskSpeed::kInterval);
+
 /// How long a check waits for the probes that it has just sent.
 constexpr Duration kProbeWait = std::chrono::milliseconds(20);
 
@@ -29,8 +31,8 @@ bool may_block_others(const controller::ControllerDriver& quorum, BrokerId self,
     return false;
 }
 
-Task<storage::PendingWrite> oldest_write_of(server::Frontend& shard) {
-    co_return shard.services().store.oldest_write();
+Task<std::vector<storage::DirectoryActivity>> activity_of(server::Frontend& shard) {
+    co_return shard.services().store.take_activity();
 }
 
 Task<Status> withdraw(server::Frontend& shard, bool is_withdrawn) {
@@ -41,7 +43,7 @@ Task<Status> withdraw(server::Frontend& shard, bool is_withdrawn) {
 }  // namespace
 
 StallWatch::StallWatch(server::Frontend& control,
-                       const controller::ControllerDriver& quorum,
+                       controller::ControllerDriver& quorum,
                        Membership& membership,
                        std::string metadata_directory)
     : control_(control),
@@ -55,13 +57,10 @@ StallWatch::StallWatch(server::Frontend& control,
       disks_(disk_timeout_),
       shards_(shard_timeout_),
       probes_(control.router().count()),
+      slow_disks_(control.services(), quorum, membership, metadata_directory_),
       probed_(runtime_),
       closing_(runtime_),
       inside_(runtime_) {}
-
-void StallWatch::follow(const metadata::MetadataImage& image) {
-    if (image.brokers.size() > 1 && !std::exchange(is_started_, true)) runtime_.spawn(watch());
-}
 
 Task<> StallWatch::close() {
     closing_.notify_all();
@@ -71,16 +70,26 @@ Task<> StallWatch::close() {
 Task<> StallWatch::watch() {
     const Gate::Pass pass = inside_.enter();
     while (!inside_.is_closed()) {
-        auto interval = runtime_.sleep_for(DiskWatch::kTurn);
+        const Instant due = runtime_.now() + DiskWatch::kTurn;
+        auto interval = runtime_.sleep_until(due);
         auto closing = closing_.wait();
         co_await when_any(interval, closing);
         if (inside_.is_closed()) break;
+        own_delay_ = std::max(own_delay_, runtime_.now() - due);
         for (uint32_t shard = 0; shard < probes_.size(); ++shard) {
             if (probes_[shard].sent == kNever) runtime_.spawn(probe(shard));
         }
         auto probed = probed_.wait();
         (void)co_await with_deadline(runtime_, probed, runtime_.now() + kProbeWait);
         if (inside_.is_closed()) break;
+        for (const Probe& one : probes_) {
+            if (one.sent != kNever) own_delay_ = std::max(own_delay_, runtime_.now() - one.sent);
+        }
+        slow_disks_.end_interval(std::exchange(own_delay_, {}));
+        // Without another broker that could take over, a fence would only harm.
+        const bool has_peers =
+            control_.services().node.is_broker && quorum_.image()->brokers.size() > 1;
+        if (!has_peers && !membership_.wants_fence()) continue;
         if (shard_timeout_.count() > 0) check_shards();
         if (disk_timeout_.count() > 0) check_disks();
         update_fence();
@@ -90,8 +99,14 @@ Task<> StallWatch::watch() {
 Task<> StallWatch::probe(uint32_t shard) {
     const Gate::Pass pass = inside_.enter();
     probes_[shard].sent = runtime_.now();
-    storage::PendingWrite write = co_await control_.on(ShardIndex{shard}, oldest_write_of);
-    probes_[shard] = {.sent = kNever, .oldest_write = std::move(write)};
+    const auto directories = co_await control_.on(ShardIndex{shard}, activity_of);
+    own_delay_ = std::max(own_delay_, runtime_.now() - probes_[shard].sent);
+    slow_disks_.add(directories);
+    probes_[shard] = {};
+    for (const storage::DirectoryActivity& one : directories) {
+        if (one.activity.pending_since < probes_[shard].oldest_write.since)
+            probes_[shard].oldest_write = {one.activity.pending_since, one.log_dir};
+    }
     const auto has_returned = [](const Probe& one) { return one.sent == kNever; };
     if (std::ranges::all_of(probes_, has_returned)) probed_.notify_all();
 }
@@ -108,7 +123,7 @@ void StallWatch::check_shards() {
 }
 
 void StallWatch::check_disks() {
-    storage::PendingWrite oldest{quorum_.writing_since(), metadata_directory_};
+    PendingWrite oldest{quorum_.writing_since(), metadata_directory_};
     for (const Probe& one : probes_) {
         // A stalled shard cannot report that its write has completed.
         if (one.sent != kNever && runtime_.now() - one.sent > DiskWatch::kTurn) continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // StallWatch: has this broker fenced while one of its disks or data shards does not respond (docs/adr/0100).
-// Heartbeats come from the control shard, so the controller cannot notice either by itself.
+// Heartbeats come from the control shard, so the controller cannot notice either by itself. The same probes tell
+// SlowDiskWatch what the disks have done.
 //
 // Invariants: at most one probe is on its way to each shard, and the watch never waits for a data shard.
 // Time is counted in checks, so a pause of the whole process is no stall.
@@ -13,6 +14,7 @@
 #include "controller/driver.h"
 #include "node/membership/disk_watch.h"
 #include "node/membership/membership.h"
+#include "node/membership/slow_disk_watch.h"
 #include "server/frontend.h"
 #include "storage/directory/log_store.h"
 
@@ -21,20 +23,25 @@ namespace ottla::node {
 class StallWatch {
 public:
     StallWatch(server::Frontend& control,
-               const controller::ControllerDriver& quorum,
+               controller::ControllerDriver& quorum,
                Membership& membership,
                std::string metadata_directory);
 
-    /// Starts to watch once there is another broker that could take over.
-    void follow(const metadata::MetadataImage& image);
+    void start() { runtime_.spawn(watch()); }
+    [[nodiscard]] const SlowDiskWatch& slow_disks() const { return slow_disks_; }
     Task<> close();
 
 private:
+    /// A write that a disk has not completed yet.
+    struct PendingWrite {
+        Instant since = kNever;  ///< kNever: there is none
+        std::string log_dir;
+    };
     struct Probe {
         /// kNever once the shard has responded.
         Instant sent = kNever;
         /// By the last response.
-        storage::PendingWrite oldest_write;
+        PendingWrite oldest_write;
     };
 
     Task<> watch();
@@ -56,7 +63,9 @@ private:
     DiskWatch disks_;
     DiskWatch shards_;
     std::vector<Probe> probes_;
-    bool is_started_ = false;
+    SlowDiskWatch slow_disks_;
+    /// The longest that a thread of this process was late in this interval.
+    Duration own_delay_{};
     bool is_withdrawn_ = false;
     Event probed_;
     Event closing_;

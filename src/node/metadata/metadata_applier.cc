@@ -100,7 +100,6 @@ Task<Status> MetadataApplier::note_durability(metadata::ImagePtr image) {
 }
 
 void MetadataApplier::on_published(metadata::ImagePtr image, metadata::MetadataChanges changes) {
-    if (stalls_) stalls_->follow(*image);
     const Offset before = published_.empty() ? applied_end_ : published_.back().image->end;
     CHECK(image->end >= before, "images come in the order of the metadata log");
     const admin::IsrChanges isr = admin::isr_changes(changes, config_.id);
@@ -172,9 +171,13 @@ void MetadataApplier::on_controllers(std::map<BrokerId, Endpoint> controllers) {
 }
 
 void MetadataApplier::watch_stalls() {
-    CHECK(config_.is_broker && !stalls_, "a broker has one stall watch");
+    CHECK(!stalls_, "a node has one stall watch");
     stalls_.emplace(frontend_, quorum_.driver(), membership_, storage_.metadata_directory());
-    stalls_->follow(*quorum_.image());
+    stalls_->start();
+}
+
+std::vector<health::DiskSpeed> MetadataApplier::disk_speeds() const {
+    return stalls_ ? stalls_->slow_disks().speeds() : std::vector<health::DiskSpeed>();
 }
 
 void MetadataApplier::wake() {

@@ -34,8 +34,9 @@ public:
     Task<Status> load_image();
     /// Applies the images after that one until the node stops, and calls `on_applied` after each.
     Task<> run(std::move_only_function<void()> on_applied);
-    /// From now on, a stalled shard or disk costs the broker its leaderships.
+    /// From now on, a stalled shard, or a disk that hangs or is slow, costs the node its leaderships.
     void watch_stalls();
+    [[nodiscard]] std::vector<health::DiskSpeed> disk_speeds() const;
     /// The node is stopping.
     void wake();
     Task<> close();

@@ -178,7 +178,9 @@ void PartitionManager::take_settings(const metadata::MetadataImage& image) {
 }
 
 void PartitionManager::take_brokers(const metadata::MetadataImage& image) {
-    if (image_ && image_->brokers.is_same(image.brokers)) return;
+    if (image_ && image_->brokers.is_same(image.brokers) &&
+        active_->slow_disks == metadata::SlowDisks(image))
+        return;
     active_ = replication::active_brokers(image);
 }
 

@@ -33,6 +33,10 @@ request
       partition int32
       produced  int64  # bytes per second
       consumed  int64
+  ottla_disk_speeds        [OttlaDiskSpeed] tag 20005  # of the log directories that are slow or were just written to (ADR 240)
+    id                uuid
+    slow_commit_ms    int32  # the typical commit while the disk counts as slow; otherwise 0
+    slowest_commit_ms int32  # of the last half second, rounded up; 0 without commits
 
 response
   throttle_time_ms int32

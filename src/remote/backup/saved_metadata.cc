@@ -9,6 +9,7 @@
 #include "metadata/balancer_loads.h"
 #include "metadata/image_records.h"
 #include "metadata/mirrors.h"
+#include "metadata/slow_disks.h"
 #include "metadata/trash.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
@@ -24,6 +25,7 @@ bool is_worth_saving(const protocol::MetadataRecord& record) {
     // It is a secret. Without it, a restored mirror also waits until the operator starts it again.
     if (config->resource_name.starts_with(metadata::kMirrorLoginPrefix)) return false;
     if (config->resource_name.starts_with(metadata::kBalancerLoadPrefix)) return false;
+    if (config->resource_name == metadata::kSlowDisksResource) return false;
     // A restored cluster has none of the logs in the trash.
     if (config->resource_type == static_cast<int8_t>(metadata::ResourceType::topic))
         return !config->resource_name.starts_with(metadata::kTrashPrefix);

@@ -495,13 +495,18 @@ Task<> LogStore::cancel_move(TopicPartition name) {
     }
 }
 
-PendingWrite LogStore::oldest_write() const {
-    PendingWrite oldest;
+std::vector<DirectoryActivity> LogStore::take_activity() {
+    std::vector<DirectoryActivity> all;
     for (const auto& [path, directory] : parts_->directories) {
-        const Instant since = directory->context().journal().writing_since();
-        if (since < oldest.since && !directory->context().error()) oldest = {since, path};
+        DirectoryContext& context = directory->context();
+        if (context.error()) continue;
+        DiskActivity activity = std::exchange(context.activity(), {});
+        activity.add(parts_->shared_writers.take_activity(path));
+        activity.pending_since = context.journal().writing_since();
+        activity.work_bytes += context.journal().running_bytes();
+        all.push_back({path, context.served().directory_id, activity});
     }
-    return oldest;
+    return all;
 }
 
 std::vector<DirectoryUse> LogStore::uses(bool with_logs) const {

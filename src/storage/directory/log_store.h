@@ -27,6 +27,7 @@
 #include "storage/directory/kept_log.h"
 #include "storage/disk/store_observer.h"
 #include "storage/load/found_log.h"
+#include "storage/journal/disk_activity.h"
 #include "storage/log/log.h"
 #include "storage/move/move_request.h"
 #include "storage/segment/index_cache.h"
@@ -80,10 +81,10 @@ struct DirectoryUse {
     std::vector<LogUse> logs;
 };
 
-/// A write that a disk has not answered yet.
-struct PendingWrite {
-    Instant since = kNever;  ///< kNever: there is none
+struct DirectoryActivity {
     std::string log_dir;
+    Uuid directory_id;
+    DiskActivity activity;
 };
 
 struct StoreParts;
@@ -144,8 +145,8 @@ public:
     [[nodiscard]] std::vector<DirectoryUse> uses(bool with_logs = true) const;
     /// In order of their names.
     [[nodiscard]] std::vector<Log*> logs() const;
-    /// Of the journals of directories that are online.
-    [[nodiscard]] PendingWrite oldest_write() const;
+    /// Of the directories that are online, since the last call.
+    [[nodiscard]] std::vector<DirectoryActivity> take_activity();
 
     /// Is there room for an append in this directory, or a reason to refuse it? When not, Log::append
     /// answers would_block.

@@ -67,6 +67,7 @@ private:
     void entries_synced(std::span<const GroupMark> marks) override;
     void group_durable(const JournalGroup& group) override;
     void group_took(size_t bytes, Duration took) override {
+        context_.activity().add_commit(bytes, took);
         if (context_.observer() != nullptr) context_.observer()->journal_synced(bytes, took);
     }
     void chunk_evicted(uint64_t instance, const Chunk& chunk) override;

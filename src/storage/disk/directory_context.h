@@ -15,6 +15,7 @@
 #include "ottla/sync.h"
 #include "records/codec.h"
 #include "storage/disk/store_observer.h"
+#include "storage/journal/disk_activity.h"
 #include "storage/journal/journal.h"
 #include "storage/segment/open_files.h"
 
@@ -67,6 +68,8 @@ public:
     [[nodiscard]] Journal& journal() { return journal_; }
     [[nodiscard]] Codecs& codecs() { return codecs_; }
     [[nodiscard]] OpenFiles& open_files() { return open_files_; }
+    /// All bulk reads and writes are counted here, so that they are not taken for a slow disk.
+    [[nodiscard]] DiskActivity& activity() { return activity_; }
 
     /// Why it is offline.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -100,6 +103,7 @@ private:
     OpenFiles open_files_;
     std::optional<Error> error_;
     DamageCounts damage_counts_;
+    DiskActivity activity_;
     uint64_t syncs_started_ = 0;
     uint64_t syncs_ended_ = 0;
     Event sync_ended_;

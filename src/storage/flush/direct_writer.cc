@@ -108,6 +108,8 @@ void DirectWriter::finish(bool is_durable) {
         if (is_durable) {
             log.state().finish_run(one.run);
             log.direct().note_written(*group_);
+            // The file system writes its own journal too, and flushes.
+            directory_.activity().add_work(one.run.size(), /*operations=*/3);
             if (directory_.observer() != nullptr)
                 directory_.observer()->wrote_direct(one.run.size());
         } else {

@@ -37,6 +37,7 @@ Task<Status> flush_piece(LogState& log) {
     if (written) written = co_await segment->file().write(run.begin, std::move(bytes));
     if (written) {
         log.finish_run(run);
+        log.directory().activity().add_work(run.size());
     } else {
         flush.abandon();
     }

@@ -94,8 +94,10 @@ Task<> SharedWriter::write_commits() {
               "no needed commit is overwritten");
         const bool syncs = !faults_.planted("share-without-sync");
         const FileOp::WriteMode mode{.then_sync = syncs, .syncs_only_itself = syncs};
+        const Instant began = ports_.runtime.now();
         const auto written =
             co_await file_->write(kJournalBlockBytes + position % ring_bytes_, blocks, mode);
+        activity_.add_commit(blocks.size(), ports_.runtime.now() - began);
         has_failed_ = !written;
         if (written) durable_through_ = sequence;
         changed_.notify_all();
@@ -119,6 +121,11 @@ SharedWriter& SharedWriters::of(const std::string& directory) {
     return writers_
         .try_emplace(directory, ports_, join_path(directory, kSharedCommitFile), settings_, gate_)
         .first->second;
+}
+
+DiskActivity SharedWriters::take_activity(const std::string& directory) {
+    const auto found = writers_.find(directory);
+    return found == writers_.end() ? DiskActivity() : found->second.take_activity();
 }
 
 Task<> SharedWriters::close() {

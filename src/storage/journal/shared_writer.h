@@ -12,9 +12,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "ottla/ports.h"
 #include "ottla/sync.h"
+#include "storage/journal/disk_activity.h"
 #include "storage/journal/shared_format.h"
 #include "storage/segment/log_config.h"
 
@@ -31,6 +33,7 @@ public:
     /// The journal's own files have its groups up to `group`.
     Task<bool> release(uint64_t journal_id, uint64_t group);
     void close_file() { file_.reset(); }
+    [[nodiscard]] DiskActivity take_activity() { return std::exchange(activity_, {}); }
 
 private:
     /// The newest group of each journal id.
@@ -57,6 +60,7 @@ private:
     Groups released_;
     Commit next_{.sequence = 1};
     Chain next_pieces_;
+    DiskActivity activity_;
     uint64_t durable_through_ = 0;
     bool is_busy_ = false;
     bool has_failed_ = false;
@@ -71,6 +75,7 @@ public:
 
     [[nodiscard]] ShardIndex shard() const { return shard_; }
     SharedWriter& of(const std::string& directory);
+    [[nodiscard]] DiskActivity take_activity(const std::string& directory);
     /// Waits for the running commits. Later pieces are refused.
     Task<> close();
 

@@ -158,6 +158,7 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     buffers.give_back(static_cast<int64_t>(length));
     crc_checked_ = walk->checked();
     came_from_disk_ = walk->came_from_disk;
+    if (came_from_disk_) log_.directory.activity().add_work(length);
     co_return bytes;
 }
 

@@ -141,6 +141,7 @@ Task<Result<Buffer>> SoundWalk::next() {
         auto read = co_await segment_.read(next_position_, asked, walk);
         CO_TRY_STATUS(check_not_truncated());
         CO_TRY(Buffer bytes, std::move(read));
+        if (walk->came_from_disk) damage_.directory().activity().add_work(asked);
         rules.crc_checked = walk->checked();
         PieceVerdict verdict = check_piece(bytes.span(), rules);
         if (bytes.size() < asked && !verdict.damage)

@@ -54,6 +54,7 @@ struct DamagedRange {
 class LogDamage {
 public:
     LogDamage(DirectoryContext& directory, const LogView& log) : directory_(directory), log_(log) {}
+    [[nodiscard]] DirectoryContext& directory() const { return directory_; }
 
     [[nodiscard]] const std::vector<DamagedRange>& ranges() const { return ranges_; }
     /// The end of the damaged range that holds `offset`; `offset` if none does.

@@ -360,6 +360,7 @@ Task<Status> Cleaning::write_out(Segment& to) {
     }
     Chain chain(bytes);
     CO_TRY_STATUS(co_await log_.host().space().wait_and_claim(disk_cost(size)));
+    directory_.activity().add_work(size);
     const Status written = co_await to.file().write(position, std::move(chain));
     log_.host().space().release(disk_cost(size));
     CO_TRY_STATUS(written);

@@ -208,15 +208,22 @@ class Runbooks(unittest.TestCase):
     def test_syncs_are_slow(self):
         node = self.node("ottla.io.uring.enable=false")
         cli(node, "topic", "create", "t")
-        self.assertEqual(write(node, "t"), 0)
+        for _ in range(20):
+            self.assertEqual(write(node, "t"), 0)
         recording = self.watch(node)
+        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
         calls = "pwrite64,pwritev,pwritev2,fdatasync"
         slow = subprocess.Popen(["strace", "-f", "-p", str(node.process.pid), "-o", "/dev/null", "-e", f"trace={calls}",
                                  "-e", f"inject={calls}:delay_enter=300ms"], stderr=subprocess.PIPE)
         self.addCleanup(slow.kill)
         self.assertIn(b"attached", slow.stderr.readline())
-        self.provoke(recording, "OttlaSyncsAreSlow", lambda: write(node, "t"),
-                     lambda: (slow.terminate(), slow.communicate()))
+        recording.repeat(lambda: write(node, "t"))
+        recording.expect("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
+        slow.terminate()
+        slow.communicate()
+        wait_until(lambda: total(node, "ottla_log_directory_slow") == 0)
+        recording.record(16)
+        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
 
     def test_a_corrupt_replica_is_repaired(self):
         cluster = self.enterContext(LocalCluster())

@@ -28,7 +28,7 @@ protected:
     ReplicaSet::Effects lead(const Leadership& leadership, int64_t end, int64_t known) {
         log_end = end;
         current = leadership;
-        current.active = std::make_shared<const ActiveBrokers>(ActiveBrokers{active});
+        current.active = std::make_shared<const ActiveBrokers>(ActiveBrokers{active, slow});
         return set.lead(current, min_in_sync, {Offset{end}, Offset{end}, Offset{known}}, now);
     }
     /// An image that has changed only `active` or `min_in_sync`.
@@ -62,6 +62,7 @@ protected:
 
     ReplicaTerms terms;
     std::map<BrokerId, ActiveBroker> active;
+    metadata::SlowDisks slow;
     int32_t min_in_sync = 1;
     Leadership current;
     ReplicaSet set{kSelf, terms};
@@ -375,6 +376,37 @@ TEST_F(ReplicaSetTest, WhoWasAwayWhileRecordsWereDeletedJoinsOnlyWithoutThem) {
     EXPECT_FALSE(same_partition().proposes);
     (void)set.follower_fetched({kTwo, two.epoch, Offset{10}, Offset{8}}, Offset{10}, now);
     EXPECT_EQ(proposed(), (Ids{kSelf, kTwo}));
+}
+
+TEST_F(ReplicaSetTest, ASlowFollowerCountsUntilTheMetadataHasDroppedIt) {
+    slow = metadata::SlowDisks({{kThree, Uuid(), true}});
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}), 10, 4);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kTwo}));
+    (void)fetch(kThree, 6);
+    EXPECT_EQ(fetch(kTwo, 10).high_watermark, Offset{6});
+    EXPECT_EQ(commit_isr({kSelf, kTwo}).high_watermark, Offset{10});
+    EXPECT_FALSE(fetch(kThree, 10).proposes);
+    (void)append(20);
+    EXPECT_EQ(fetch(kTwo, 20).high_watermark, Offset{20});
+    (void)fetch(kThree, 20);
+    active.erase(kTwo);
+    (void)same_partition();
+    EXPECT_EQ(proposed(), (Ids{kSelf, kTwo, kThree})) << "the other follower is stopping";
+}
+
+TEST_F(ReplicaSetTest, SlowFollowersStayForMinIsrTwoCopiesAndTwoRacks) {
+    int32_t epoch = 0;
+    const auto shrunk = [&] {
+        (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}, ++epoch), 10, 10);
+        return proposed();
+    };
+    slow = metadata::SlowDisks({{kTwo, Uuid(), true}, {kThree, Uuid(), true}});
+    EXPECT_EQ(shrunk(), (Ids{kSelf, kThree}));
+    min_in_sync = 3;
+    EXPECT_EQ(shrunk(), Ids());
+    min_in_sync = 2;
+    active[kThree].rack = active[kSelf].rack;
+    EXPECT_EQ(shrunk(), (Ids{kSelf, kTwo}));
 }
 
 TEST_F(ReplicaSetTest, AConsumerReadsFromTheReplicaInItsRackIfThatHasTheRecords) {

@@ -115,6 +115,8 @@ constexpr Change kChanges[] = {
 constexpr std::string_view kObeyedElsewhere[] = {
     "log.segment.delete.delay.ms",
     "ottla.trash.retention.ms",
+    // tests/integration/slow_disk_test.py
+    "ottla.slow.disk.handover.enable",
     // tests/integration/listeners_test.py and placement_test.py
     "cordoned.log.dirs",
     "listener.security.protocol.map",

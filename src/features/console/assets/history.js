@@ -72,7 +72,7 @@ function gapNotice(parts, brokers, since) {
 
 function eventTable() {
   /** @type {Record<string, import("./widgets.js").Tone>} */
-  const tones = { restart: "bad", election: "warn", setting: "info" };
+  const tones = { restart: "bad", election: "warn", setting: "info", disk: "warn" };
   /** @type {import("./table.js").Column<Mark>[]} */
   const columns = [
     { title: "Time", cell: ({ time }) => timeInSeconds(time) },

@@ -13,7 +13,7 @@ const { Chart } = /** @type {any} */ (globalThis);
 // These can be read on the light and on the dark background.
 const COLORS = ["#14a394", "#8b63e6", "#3d7ff0", "#e08a1e", "#d9569b", "#6fa832", "#28a7d6", "#a5775a"];
 /** @type {Record<string, string>} */
-const MARK_COLORS = { restart: "#e05252", election: "#d6981f", setting: "#5b8def" };
+const MARK_COLORS = { restart: "#e05252", election: "#d6981f", setting: "#5b8def", disk: "#a566d9" };
 const GRID = "rgb(128 138 150 / 18%)";
 const MINUTE = 60_000;
 const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360];

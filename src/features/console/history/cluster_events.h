@@ -14,7 +14,7 @@
 namespace ottla::console::history {
 
 struct ClusterEvent {
-    /// "election", "restart" or "setting".
+    /// "election", "restart", "setting" or "disk".
     std::string_view kind;
     std::string text;
     /// It is shown to the users who may describe this.

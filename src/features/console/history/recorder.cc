@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,8 @@ namespace {
 constexpr size_t kPartitionsPerStep = 5000;
 constexpr size_t kMaxGroupIdBytes = 1000;
 constexpr Duration kEventInterval = std::chrono::seconds(1);
+/// A disk counts as slow for longer than this.
+constexpr Duration kSlowDiskInterval = std::chrono::seconds(2);
 
 Task<> until_stopped(Task<Status> loop) { (void)co_await std::move(loop); }
 
@@ -56,6 +59,7 @@ void Recorder::start() {
     background_.spawn(until_stopped(record_node()));
     background_.spawn(until_stopped(record_traffic()));
     background_.spawn(until_stopped(record_groups()));
+    background_.spawn(until_stopped(record_slow_disks()));
     background_.spawn(record_events());
 }
 
@@ -116,6 +120,31 @@ Task<Status> Recorder::record_groups() {
     }
 }
 
+void Recorder::add_event(ClusterEvent event, WallTime time) {
+    std::deque<ClusterEvent>& of_kind = events_[event.kind];
+    event.time = time;
+    of_kind.push_back(std::move(event));
+    if (of_kind.size() > kMaxEvents) of_kind.pop_front();
+}
+
+Task<Status> Recorder::record_slow_disks() {
+    std::set<std::string> slow;
+    while (true) {
+        CO_TRY_STATUS(co_await background_.sleep_for(kSlowDiskInterval));
+        const health::NodeState node = co_await node_view_.state();
+        for (const health::DiskSpeed& disk : node.disk_speeds) {
+            const bool is_slow = disk.slow_commit_ms > 0;
+            const bool has_changed =
+                is_slow ? slow.insert(disk.directory).second : slow.erase(disk.directory) > 0;
+            if (!has_changed) continue;
+            std::string text = fmt::format("The disk of {} on broker {} {}", disk.directory,
+                                           frontend_.services().node.id.value(),
+                                           is_slow ? "turned slow" : "recovered");
+            add_event({"disk", std::move(text)}, frontend_.runtime().wall_time());
+        }
+    }
+}
+
 Task<> Recorder::record_events() {
     const broker::MetadataView& view = frontend_.services().metadata;
     metadata::ImagePtr seen = view.image_pointer();
@@ -132,12 +161,7 @@ Task<> Recorder::record_events() {
                              !seen->client_quotas.is_same(image->client_quotas);
         std::vector<ClusterEvent> found =
             co_await run_on_worker(frontend_.runtime(), compare, is_long);
-        for (ClusterEvent& event : found) {
-            std::deque<ClusterEvent>& of_kind = events_[event.kind];
-            event.time = now;
-            of_kind.push_back(std::move(event));
-            if (of_kind.size() > kMaxEvents) of_kind.pop_front();
-        }
+        for (ClusterEvent& event : found) add_event(std::move(event), now);
         if (is_long) (void)co_await background_.sleep_for(kEventInterval);
     }
 }

@@ -11,6 +11,7 @@
 
 #include "base/background.h"
 #include "contracts/lag_report.h"
+#include "contracts/node_view.h"
 #include "features/console/history/cluster_events.h"
 #include "features/console/history/node_sampler.h"
 #include "features/console/history/time_series.h"
@@ -25,10 +26,14 @@ public:
     /// Of each kind, so that many elections push no restart out.
     static constexpr size_t kMaxEvents = 500;
 
-    Recorder(server::Frontend& frontend, const TrafficHistory& traffic, broker::LagReporter& lags)
+    Recorder(server::Frontend& frontend,
+             const TrafficHistory& traffic,
+             broker::LagReporter& lags,
+             const broker::NodeView& node_view)
         : frontend_(frontend),
           traffic_(traffic),
           lags_(lags),
+          node_view_(node_view),
           background_(frontend.runtime()),
           metadata_changed_(frontend.runtime()) {}
 
@@ -54,10 +59,13 @@ private:
     Task<Status> record_traffic();
     Task<Status> record_groups();
     Task<> record_events();
+    Task<Status> record_slow_disks();
+    void add_event(ClusterEvent event, WallTime time);
 
     server::Frontend& frontend_;
     const TrafficHistory& traffic_;
     broker::LagReporter& lags_;
+    const broker::NodeView& node_view_;
     Background background_;
     Event metadata_changed_;
     WallTime started_at_{0};

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/slow_disks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/uuid.h"
+#include "controller/decision.h"
+#include "controller/placement.h"
+#include "metadata/extensions.h"
+#include "metadata/min_isr.h"
+
+namespace ottla::controller {
+namespace {
+
+/// Another broker's slowest commit is shorter than the slow disk's typical one by this factor, or all storage is slow.
+constexpr int64_t kMinSpeedRatio = 4;
+/// A broker's whole handover has 5 s.
+constexpr Duration kMaxWaitForSlowReplicas = std::chrono::seconds(3);
+
+bool has_faster_peer(const ElectionView& view, BrokerId owner, const DiskSpeed& slow) {
+    if (view.faults.planted("slow-disk-without-peers")) return true;
+    const auto is_faster = [&slow](const DiskSpeed& other) {
+        return other.slow_commit_ms == 0 && other.slowest_commit_ms > 0 &&
+               other.slowest_commit_ms * kMinSpeedRatio <= slow.slow_commit_ms;
+    };
+    return std::ranges::any_of(view.image.brokers, [&](const auto& one) {
+        return one.first != owner && view.is_heard(one.first) &&
+               std::ranges::any_of(view.sessions->disk_speeds(*one.second), is_faster);
+    });
+}
+
+std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& broker) {
+    std::set<Uuid> wanted;
+    if (!view.sessions->is_heard(broker)) {
+        for (const metadata::SlowDisks::Disk& disk : view.slow_disks->all()) {
+            if (disk.broker == broker.id) wanted.insert(disk.directory);
+        }
+        return wanted;
+    }
+    for (const DiskSpeed& disk : view.sessions->disk_speeds(broker)) {
+        if (disk.slow_commit_ms <= 0 || std::ranges::count(broker.log_dirs, disk.id) == 0) continue;
+        // A disk that is recovering gets no new mark.
+        const bool is_slow_now = disk.slowest_commit_ms * kMinSpeedRatio > disk.slow_commit_ms;
+        if (view.slow_disks->has(broker.id, disk.id) ||
+            (is_slow_now && has_faster_peer(view, broker.id, disk)))
+            wanted.insert(disk.id);
+    }
+    return wanted;
+}
+
+/// The same limits as in ReplicaSet::needs, by this controller's min.insync.replicas.
+bool needs_slow_replica(const ElectionView& view,
+                        const metadata::Topic& topic,
+                        const metadata::Partition& partition,
+                        BrokerId stopping) {
+    const auto rack_of = [&view](BrokerId one) { return view.image.broker(one)->rack; };
+    std::set<std::optional<std::string>> racks;
+    int32_t staying = 0;
+    for (const BrokerId one : partition.isr) {
+        if (one == stopping || !view.is_there(one)) continue;
+        racks.insert(rack_of(one));
+        ++staying;
+    }
+    const int32_t min_isr = metadata::effective_min_isr(partition, configured_min_isr(view, topic));
+    return std::ranges::any_of(partition.replicas, [&](BrokerId one) {
+        if (partition.in_isr(one) || !view.is_slow(partition, one) || !view.is_there(one))
+            return false;
+        return staying < std::max(min_isr, 2) ||
+               (racks.size() == 1 && !racks.contains(rack_of(one)));
+    });
+}
+
+}  // namespace
+
+std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view) {
+    metadata::ConfigValues wanted;
+    if (metadata::first_node_below(view.image, metadata::kSlowDisksLevel) == kNoBroker) {
+        for (const auto& [id, broker] : view.image.brokers) {
+            for (const Uuid& directory : wanted_marks(view, *broker))
+                wanted[to_string(directory)] =
+                    fmt::format("{},{}", id.value(), broker->epoch.value());
+        }
+    }
+    std::vector<protocol::MetadataRecord> records;
+    const auto set = [&records](const std::string& key, std::optional<std::string> value) {
+        records.emplace_back(protocol::ConfigRecord{
+            static_cast<int8_t>(metadata::ResourceType::topic),
+            std::string(metadata::kSlowDisksResource), key, std::move(value)});
+    };
+    const metadata::ConfigValues& stored =
+        view.image.config(metadata::ResourceType::topic, metadata::kSlowDisksResource);
+    for (const auto& [key, value] : stored) {
+        if (!wanted.contains(key)) set(key, std::nullopt);
+    }
+    for (const auto& [key, value] : wanted) {
+        if (const auto known = stored.find(key); known == stored.end() || known->second != value)
+            set(key, value);
+    }
+    return records;
+}
+
+std::vector<protocol::MetadataRecord> move_slow_leaders(const ElectionView& view) {
+    std::vector<protocol::MetadataRecord> records;
+    for (const auto& [id, topic] : view.image.topics_by_id) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition->isr.size() < 2 || !view.is_slow(*partition, partition->leader)) continue;
+            // A stopping broker moves them itself.
+            const auto is_there = [&view](BrokerId one) { return view.is_there(one); };
+            if (!std::ranges::all_of(partition->isr, is_there)) continue;
+            if (auto change = elect(view, *topic, index, *partition))
+                records.emplace_back(*std::move(change));
+            if (records.size() >= kMaxRecordsPerRequest) return records;
+        }
+    }
+    return records;
+}
+
+bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stopping) {
+    if (view.slow_disks->empty() || view.faults.planted("stop-before-slow-replica") ||
+        view.sessions->time_leaving(stopping) >= kMaxWaitForSlowReplicas)
+        return false;
+    for (const auto& [id, topic] : view.image.topics_by_id) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition->in_isr(stopping.id) &&
+                needs_slow_replica(view, *topic, *partition, stopping.id))
+                return true;
+        }
+    }
+    return false;
+}
+
+}  // namespace ottla::controller

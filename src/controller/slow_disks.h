@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// The active controller's part in taking slow disks out of the way of producers (docs/adr/0240).
+//
+//   mark       a broker reports a disk as slow, while a disk of another broker commits much faster
+//   hand over  the partitions that are led from a marked disk get another leader (elections.h). The leaders then take
+//              the slow replicas out of their ISRs, and back in when they are needed (replication/replica_set.h)
+//   unmark     the broker no longer reports the disk. It waits with that, longer after each relapse
+//
+// Invariant: a mark changes only on what its own broker has reported to this controller, so it outlasts an election.
+// pure
+#pragma once
+
+#include <vector>
+
+#include "controller/elections.h"
+#include "protocol/metadata_records.h"
+
+namespace ottla::controller {
+
+/// The records that bring the marks in line with the brokers' reports. `view` has sessions.
+std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view);
+/// New leaders for the partitions that are led from a slow disk; as many as fit into one batch.
+std::vector<protocol::MetadataRecord> move_slow_leaders(const ElectionView& view);
+/// `stopping` should keep its roles a little longer, because a replica on a slow disk has to take its place in an ISR.
+bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stopping);
+
+}  // namespace ottla::controller

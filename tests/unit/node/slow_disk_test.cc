@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// A slow disk together with other features. The scenario `slow-disk` has the rest.
+#include "protocol/elect_leaders.h"
+#include "tests/unit/node/cluster_world.h"
+
+namespace ottla::test {
+namespace {
+
+class SlowDisk : public ClusterWorld {
+protected:
+    static constexpr uint64_t kReserve = 8U << 20U;
+
+    void SetUp() override {}
+    void start(std::string_view setting = "ottla.disk.reserve.bytes",
+               const std::string& value = std::to_string(kReserve)) {
+        ASSERT_TRUE(settings_.set(setting, value, Settings::Source::file));
+        world_.network().faults.stall = 0;
+        ClusterWorld::SetUp();
+        create("t", {kObserver, 1, 2});
+        keep_writing(3s);
+        disk(kObserver).faults.slow_under = "/data";
+        keep_writing(4s);
+    }
+    /// To whoever leads; returns the longest time without an acknowledgement.
+    Duration keep_writing(Duration span) {
+        Duration longest{};
+        for (Duration last = world_.now(), end = last + span; world_.now() < end;) {
+            const int32_t leader = partition().leader_id;
+            const bool is_taken = leader > 0 && write(leader, "t", {"a"}) == 0;
+            longest = std::max(longest, world_.now() - last);
+            if (is_taken) last = world_.now();
+            world_.run_for(20ms);
+        }
+        return longest;
+    }
+    protocol::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition
+    partition() {
+        return state("t", 3);
+    }
+};
+
+TEST_F(SlowDisk, IsOnlyReportedIfTheHandoverIsOff) {
+    start("ottla.slow.disk.handover.enable", "false");
+    EXPECT_EQ(lines_with("is slow: a commit takes"), 1);
+    EXPECT_EQ(partition().leader_id, kObserver);
+    EXPECT_EQ(partition().isr_nodes.size(), 3U);
+}
+
+TEST_F(SlowDisk, GetsItsLeadershipBackSoonAfterItHasRecovered) {
+    start();
+    EXPECT_EQ(partition().isr_nodes, (Ids{1, 2}));
+    disk(kObserver).faults.slow_under.clear();
+    EXPECT_LT(keep_writing(15s), 100ms);
+    EXPECT_EQ(partition().leader_id, kObserver);
+    EXPECT_EQ(lines_with("was fenced"), 0);
+}
+
+TEST_F(SlowDisk, TakesThePlaceOfAFullOne) {
+    start();
+    disk(1).set_capacity(disk(1).capacity() - disk(1).free_space() + kReserve / 2);
+    EXPECT_LT(keep_writing(10s), 4s);
+    EXPECT_EQ(partition().isr_nodes, (Ids{2, kObserver}));
+}
+
+TEST_F(SlowDisk, DoesNotWinAPreferredElectionWhileItIsNeeded) {
+    start();
+    process(2).kill();
+    world_.run_for(3s);
+    keep_writing(5s);
+    ASSERT_EQ(partition().isr_nodes, (Ids{1, kObserver}));
+    protocol::ElectLeadersRequest request;
+    request.topic_partitions.emplace().push_back({"t", {0}});
+    EXPECT_EQ(
+        ask_node(1, 2, request).replica_election_results.at(0).partition_result.at(0).error_code,
+        wire_code(ErrorCode::preferred_leader_not_available));
+}
+
+TEST_F(SlowDisk, StaysOutThroughAnElectionOfTheController) {
+    start();
+    const int32_t active = quorum().leader_id;
+    process(active).kill();
+    boot(active);
+    world_.run_for(5s);
+    keep_writing(10s);
+    EXPECT_EQ(partition().isr_nodes.size(), 2U);
+    EXPECT_EQ(lines_with("no longer counts as slow"), 0);
+}
+
+}  // namespace
+}  // namespace ottla::test
