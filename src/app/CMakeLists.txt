@@ -19,7 +19,8 @@ ottla_module(restore PROTOCOL COLD
     UNIT restore/group_positions.cc restore/log_writer.cc restore/restore_context.cc restore/restore_directories.cc
         restore/restore_logs.cc restore/restore_node.cc restore/restore_plan.cc restore/schema_ids.cc
     UNIT restore/batch_lookup.cc restore/later_segments.cc restore/point_reader.cc
-        restore/read_backup.cc restore/store_index.cc)
+        restore/read_backup.cc restore/store_index.cc
+    UNIT restore/running_brokers.cc restore/store_takeover.cc)
 ottla_module(app_commands PROTOCOL COLD
     UNIT cli/acl_changes.cc cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc
         cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc

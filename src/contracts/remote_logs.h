@@ -64,6 +64,11 @@ public:
     /// The finished segments of a leader's lineage with the offsets from `from` on. would_block if
     /// they do not reach its local start.
     virtual Task<Result<LiveSegments>> live_segments(PartitionKey key, Offset from) = 0;
+    /// How far the finished segments that are known here continue a log from `from`. It may be a deleted one.
+    virtual Task<Offset> covered_end(PartitionKey key,
+                                     Offset from,
+                                     Offset log_end,
+                                     std::vector<storage::EpochStart> epochs) = 0;
     /// This shard's share of the whole cluster's, without those that may lie under another prefix.
     virtual Task<StoredSegments> stored_segments() = 0;
     /// In any state, in this shard's share.

@@ -97,7 +97,8 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     CO_TRY(driver->raft_, co_await std::move(opening));
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
     driver->proposer_.emplace(ports.runtime, driver->gate_, driver->controller_, *driver->raft_,
-                              driver->options_.settings, raft_options);
+                              driver->options_.settings, raft_options,
+                              driver->options_.compares_clocks);
     driver->balancer_ = std::make_shared<balancer::BalancerDriver>(
         ports.runtime, driver->controller_, *driver->proposer_, *driver->raft_, raft_options.log,
         driver->options_.metrics);
@@ -405,6 +406,8 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
 }
 
 Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
+    if (is_clock_request(ask))
+        co_return protocol::encode(ask.version, clock_response(cluster_time())).flatten();
     if (!is_active() && note_heartbeat(ask)) co_return standby_response(ask.version);
     CO_TRY_STATUS(require_active());
     access_.follow(controller_.image());

@@ -85,6 +85,8 @@ struct ControllerOptions {
     audit::Queue* audit = nullptr;  ///< null without an audit log
     EventCounters* events = nullptr;
     Metrics* metrics = nullptr;
+    /// The caller keeps `clocks` up to date, and the trash waits for that.
+    bool compares_clocks = false;
 };
 
 class ControllerDriver final : public raft::RaftListener {
@@ -137,6 +139,9 @@ public:
     [[nodiscard]] const raft::Raft& raft() const { return raft_->raft(); }
     [[nodiscard]] const raft::QuorumContact& contact() const { return raft_->contact(); }
     [[nodiscard]] bool hears_other_cluster() const { return raft_->hears_other_cluster(); }
+    [[nodiscard]] Clocks& clocks() { return proposer_->clocks(); }
+    [[nodiscard]] ClusterTime cluster_time() const { return proposer_->cluster_time(); }
+    [[nodiscard]] bool awaits_restored_quorum() const { return raft_->awaits_restored_quorum(); }
     /// Of the metadata log; kNever: nothing is being written.
     [[nodiscard]] Instant writing_since() const { return raft_->busy_since(); }
     [[nodiscard]] storage::DiskActivity take_disk_activity() { return raft_->take_activity(); }

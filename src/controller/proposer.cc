@@ -71,13 +71,15 @@ Proposer::Proposer(Runtime& runtime,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
-                   const raft::RaftOptions& options)
+                   const raft::RaftOptions& options,
+                   bool compares_clocks)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),
       raft_(raft),
       log_(options.log),
       quotas_(quota_windows(settings)),
+      compares_clocks_(compares_clocks),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
     if (options.faults.small_metadata_batches)
@@ -87,6 +89,12 @@ Proposer::Proposer(Runtime& runtime,
 Status Proposer::check_leader(LeaderEpoch epoch) const {
     if (raft_.is_leader() && raft_.raft().epoch() == epoch) return {};
     return fail(ErrorCode::not_controller, "this node is not the active controller");
+}
+
+ClusterTime Proposer::cluster_time() const {
+    const raft::Raft& raft = raft_.raft();
+    const size_t needed = (raft.voters().voters.size() / 2) + (raft.is_voter() ? 0 : 1);
+    return clocks_.judge(runtime_.wall_time(), runtime_.now(), compares_clocks_ ? needed : 0);
 }
 
 bool Proposer::is_cluster_large() const {
@@ -223,12 +231,16 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
         step.records = co_await run_on_worker(runtime_, next, copy.has_value());
         if (step.records.empty() && maintenance.trash_due(controller_) <= now) {
-            // It reads only the image and the settings, which the lock protects.
-            auto expire = [&, wall_time = runtime_.wall_time()] {
-                return maintenance.expire_trash(controller_, now, wall_time);
-            };
-            const bool is_long = controller_.image().configs.size() > max_inline_records_;
-            step.records = co_await run_on_worker(runtime_, expire, is_long);
+            const ClusterTime time = cluster_time();
+            if (time.earliest) {
+                // It reads only the image and the settings, which the lock protects.
+                auto expire = [&, wall_time = *time.earliest] {
+                    return maintenance.expire_trash(controller_, now, wall_time);
+                };
+                const bool is_long = controller_.image().configs.size() > max_inline_records_;
+                step.records = co_await run_on_worker(runtime_, expire, is_long);
+            }
+            if (time.earliest != time.own) maintenance.retry_trash(now);
         }
     }
     Result<bool> written = co_await write(step, epoch);
@@ -265,8 +277,11 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
     if (is_about_tokens(request.key)) {
         co_return decide_token(on, request, ids.next_id(), runtime_.wall_time());
     }
-    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now(),
-                wall_time = runtime_.wall_time()] {
+    // The trash keeps a topic from this time on, also under the next controller.
+    const WallTime wall_time = request.key == protocol::ApiKey::delete_topics
+                                   ? cluster_time().agreed
+                                   : runtime_.wall_time();
+    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
         return decide(on, request, next_offset, ids, quotas_, now, wall_time);
     };
     co_return co_await run_on_worker(runtime_, run, on_worker);

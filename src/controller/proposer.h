@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "controller/answers.h"
+#include "controller/clocks.h"
 #include "controller/upkeep.h"
 #include "ottla/sync.h"
 #include "raft/driver.h"
@@ -37,7 +38,12 @@ public:
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
-             const raft::RaftOptions& options);
+             const raft::RaftOptions& options,
+             bool compares_clocks);
+
+    /// The node keeps it up to date (node/quorum/clock_watch.h). These two work without an epoch.
+    [[nodiscard]] Clocks& clocks() { return clocks_; }
+    [[nodiscard]] ClusterTime cluster_time() const;
 
     /// Waits until no work of an earlier epoch is left, and gives the controller this image.
     Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
@@ -82,6 +88,8 @@ private:
     Logger* log_;
     Instant next_warning_;
     MutationQuotas quotas_;
+    Clocks clocks_;
+    const bool compares_clocks_;
     raft::BatchLimits limits_;
     /// A decision with more records is encoded, replayed and freed by a worker.
     size_t max_inline_records_ = 256;

@@ -240,6 +240,11 @@ MetadataRecords Upkeep::expire_trash(const Controller& controller,
     return std::move(expiry.records);
 }
 
+void Upkeep::retry_trash(Instant now) {
+    trash_checked_ = now;
+    next_expiry_ = std::min(next_expiry_, now + std::chrono::seconds(10));
+}
+
 Instant Upkeep::trash_due(const Controller& controller) const {
     const Instant earliest = trash_checked_ + std::chrono::seconds(1);
     const bool is_unchanged = trash_configs_.is_same(controller.image().configs);

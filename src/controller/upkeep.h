@@ -41,6 +41,8 @@ public:
     [[nodiscard]] std::vector<protocol::MetadataRecord> expire_trash(const Controller& controller,
                                                                      Instant now,
                                                                      WallTime wall_time);
+    /// The nodes' clocks are unknown or differ, which can end at any time.
+    void retry_trash(Instant now);
     [[nodiscard]] Instant trash_due(const Controller& controller) const;
 
 private:

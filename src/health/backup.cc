@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 namespace ottla::health {
 
@@ -35,6 +36,15 @@ std::vector<Condition> backup_conditions(const Metrics& metrics, bool is_rehears
                                    "brokers --set ottla.remote.retention.paused=false`"});
     }
     return found;
+}
+
+Condition missing_store(const Tally& partitions) {
+    return {.kind = std::string(kBackupCheck),
+            .severity = std::to_underlying(Verdict::weak),
+            .text = fmt::format("it has no remote store, so the backup lacks the new records of {} "
+                                "partition(s) that it leads: {}",
+                                partitions.count, partitions.text()),
+            .advice = "set ottla.remote.storage as on the other brokers, and restart it"};
 }
 
 }  // namespace ottla::health

@@ -11,10 +11,13 @@
 
 namespace ottla::health {
 
-/// A condition of this kind is no fault. An assessment shows it as a check.
+/// An assessment shows a condition of this kind as a check. Only `missing_store` is a fault.
 inline constexpr std::string_view kBackupCheck = "backup";
 
 /// `metrics`: those of the first shard.
 std::vector<Condition> backup_conditions(const Metrics& metrics, bool is_rehearsal);
+/// Of a broker without a store that leads partitions which a backup would have. It counts only if
+/// another broker has a store.
+Condition missing_store(const Tally& partitions);
 
 }  // namespace ottla::health

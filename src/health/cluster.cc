@@ -226,6 +226,7 @@ void warn_of_missing_redundancy(const ClusterState& state, std::vector<Condition
 Assessment assess(const ClusterState& state) {
     Assessment result{.checks = metadata_checks(state), .conditions = {}};
     std::vector<Check> backups;
+    std::vector<Check> without_store;
     for (const auto* view : state.survey.views()) {
         for (const Condition& condition : view->ottla_conditions) {
             const std::string text =
@@ -234,12 +235,19 @@ Assessment assess(const ClusterState& state) {
                 result.conditions.emplace_back(condition).text = text;
                 continue;
             }
+            if (severity_of(condition) != Verdict::good) {
+                without_store.push_back({condition.kind, Verdict::weak, text,
+                                         "a broker has no remote store", condition.advice});
+                continue;
+            }
             const bool fails =
                 std::ranges::count(view->ottla_conditions, "remote storage", &Condition::kind) > 0;
             backups.push_back(
                 {condition.kind, fails ? Verdict::weak : Verdict::good, text, {}, {}});
         }
     }
+    // Each broker knows only what the backup lacks of its own partitions.
+    if (!backups.empty() && !without_store.empty()) backups = std::move(without_store);
     warn_of_missing_redundancy(state, result.conditions);
     result.checks.push_back(check_addresses(state.survey, state.known_quorum()));
     result.checks.push_back(check_conditions(result.conditions));

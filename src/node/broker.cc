@@ -105,6 +105,7 @@ public:
         const broker::Services& services = shards_.front()->services();
         server::Frontend& control = features.back().frontend;
         node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, control);
+        for (const node::Features& one : features) node_->trash().add_shard(one.remote_logs);
         audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
         server_ = std::make_unique<server::Server>(first.frontend);
         controller_server_ = std::make_unique<server::ControllerServer>(control, node_->quorum());

@@ -50,9 +50,11 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
         shard.add<broker::Produce>(frontend, replicas, transactions, registry.validator);
     shard.add<broker::Fetch>(frontend, replicas);
     broker::PurgeProgress* purges = nullptr;
+    broker::RemoteLogs* remote_logs = nullptr;
     if (!shard.services().node.object_stores.empty()) {
         tiering::TieringFeature tiering = tiering::make_tiering(shard.services());
         shard.add(std::move(tiering.feature));
+        remote_logs = &tiering.logs;
         backup::BackupFeature backup = backup::make_backup(shard.services(), tiering.logs);
         shard.add(std::move(backup.feature));
         purges = &backup.purges;
@@ -68,7 +70,7 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     forwarded.add("", calls);
     shard.add<broker::Administration>(frontend, replicas, forwarded, health, node)
         .set_purges(purges);
-    return {frontend, produce};
+    return {frontend, produce, remote_logs};
 }
 
 }  // namespace ottla::node

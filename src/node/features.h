@@ -11,6 +11,7 @@ class Frontend;
 namespace ottla::broker {
 class NodeView;
 class Produce;
+class RemoteLogs;
 }  // namespace ottla::broker
 
 namespace ottla::node {
@@ -19,6 +20,8 @@ namespace ottla::node {
 struct Features {
     server::Frontend& frontend;
     broker::Produce& produce;
+    /// Null without a store.
+    broker::RemoteLogs* remote_logs;
 };
 
 /// Once for each shard, before the shards are joined.

@@ -42,7 +42,8 @@ Node::Node(broker::NodeFacts& facts,
       registration_(lifecycle_, facts, quorum_, storage_, membership_),
       metadata_(lifecycle_, frontend, quorum_, storage_, registration_, partitions_),
       requests_({lifecycle_, facts, quorum_, storage_, registration_, partitions_, metadata_}),
-      watch_(lifecycle_, facts, quorum_, metadata_.applied()) {
+      watch_(lifecycle_, facts, quorum_, metadata_.applied()),
+      clocks_(lifecycle_, quorum_, metadata_.applied(), frontend.services().metrics) {
     for (broker::Shard* shard : shards) shard->join(shards, requests_, storage_);
 }
 
@@ -108,6 +109,7 @@ Status Node::check_found_settings() const {
 
 Task<Status> Node::join_quorum() {
     CO_TRY_STATUS(co_await quorum_.join());
+    lifecycle_.runtime().spawn(clocks_.run());
     if (!quorum_.setup().others.empty()) CO_TRY_STATUS(check_served_levels(*quorum_.image()));
     if (facts_.is_controller) CO_TRY_STATUS(co_await registration_.register_controller());
     co_return co_await recovery_.run();

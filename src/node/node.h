@@ -26,6 +26,7 @@
 
 #include "node/membership/quorum_watch.h"
 #include "node/metadata/controller_requests.h"
+#include "node/quorum/clock_watch.h"
 #include "node/quorum/recovery_review.h"
 
 namespace ottla::node {
@@ -77,6 +78,7 @@ private:
     MetadataApplier metadata_;
     ControllerRequests requests_;
     QuorumWatch watch_;
+    ClockWatch clocks_;
     /// Where the metadata log was closed, if it was.
     std::optional<storage::MetadataEnd> metadata_end_;
 };

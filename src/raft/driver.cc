@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "ottla/check.h"
+#include "raft/metadata_folder.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::raft {
@@ -137,7 +138,11 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
     CO_TRY_STATUS(listener.load_snapshot(log->snapshot_id(), snapshot));
     Founding founding;
     WallTime stored = kFoundingUnknown;
-    if (log->end() > Offset{0}) {
+    const auto marker =
+        co_await ports.files.status(storage::join_path(options.directory, kRestoredMarker));
+    if (!marker && marker.error().code != ErrorCode::not_found)
+        co_return std::unexpected(marker.error());
+    if (log->end() > Offset{0} || marker) {
         stored = log->quorum_state().value_or(QuorumState{}).founded_at;
         founding.learn(stored);
     }
@@ -150,6 +155,7 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
         new RaftDriver(ports, std::move(log), std::move(raft), std::move(options), listener));
     driver->founding_ = founding;
     driver->stored_founded_at_ = stored;
+    driver->is_restored_ = marker && stored != kFoundingUnknown;
     driver->stored_history_ = std::move(history);
     co_return driver;
 }

@@ -123,6 +123,10 @@ public:
     [[nodiscard]] const QuorumContact& contact() const { return contact_; }
     /// It has just refused a request of another cluster that has the same id.
     [[nodiscard]] bool hears_other_cluster() const;
+    /// `ottla restore` has written this node, and its log has nothing beyond the restored snapshot.
+    [[nodiscard]] bool awaits_restored_quorum() const {
+        return is_restored_ && raft_.log_end() <= Offset{1};
+    }
     /// What is committed of it.
     [[nodiscard]] int16_t applied_kraft_version() const {
         return raft_.quorum().kraft_version_before(applied_);
@@ -227,6 +231,7 @@ private:
     Founding founding_;
     /// As quorum-state has it.
     WallTime stored_founded_at_ = kFoundingUnknown;
+    bool is_restored_ = false;
     Instant next_conflict_line_;
     QuorumContact contact_;
     Offset applied_{0};

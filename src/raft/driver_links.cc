@@ -38,8 +38,13 @@ Task<> RaftDriver::send(Outgoing asked) {
     const Instant deadline = ports_.runtime.now() + options_.timeouts.request;
     witness_vote(asked.request);
     auto exchanging = exchange(asked.where, asked.request, deadline);
-    const Result<Reply> reply = co_await std::move(exchanging);
+    Result<Reply> reply = co_await std::move(exchanging);
     if (stopped()) co_return;
+    if (auto* const response = reply ? std::get_if<FetchAnswer>(&*reply) : nullptr;
+        response != nullptr && awaits_restored_quorum() && founding_.is_unproven(*response)) {
+        *response = {};
+        response->error = ErrorCode::inconsistent_cluster_id;
+    }
     const auto error_of = [](const auto& answer) { return answer.error; };
     if (reply && std::visit(error_of, *reply) == ErrorCode::inconsistent_cluster_id) {
         tell_of_stranger(asked_stranger_,
@@ -82,7 +87,7 @@ bool RaftDriver::is_from_other_cluster(const Request& request) {
         options_.log->write(LogLevel::error, *conflict);
     }
     if (conflict) other_cluster_heard_at_ = ports_.runtime.now();
-    return conflict.has_value();
+    return conflict || (awaits_restored_quorum() && founding_.is_unproven(request));
 }
 
 bool RaftDriver::hears_other_cluster() const {
@@ -92,6 +97,12 @@ bool RaftDriver::hears_other_cluster() const {
 
 void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {
     if (std::exchange(told, true) || options_.log == nullptr) return;
+    if (awaits_restored_quorum()) {
+        return options_.log->write(
+            LogLevel::warning,
+            who + "; this node was restored, and joins only the controllers of the same restore. "
+                  "Check controller.quorum.bootstrap.servers and controller.quorum.voters");
+    }
     options_.log->write(
         LogLevel::warning,
         fmt::format("{}; this node's cluster id is {}. Either cluster.id or a controller address "
@@ -224,9 +235,9 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
         --waiting_fetches_;
         answer = raft_.answer_fetch(request);
     }
-    if (answer.error != ErrorCode::none || answer.diverging || answer.snapshot) co_return answer;
     // Only for the quorum's members: no consumer should meet a field that Kafka does not have.
     if (request.replica.id >= BrokerId{0}) answer.founded_at = founding_.founded_at();
+    if (answer.error != ErrorCode::none || answer.diverging || answer.snapshot) co_return answer;
     const auto wanted = static_cast<size_t>(std::clamp(request.max_bytes, 0, kLargestPiece));
     answer.batches = recent_.read(request.log.end, end(), wanted);
     if (answer.batches.empty() && request.log.end < end()) {

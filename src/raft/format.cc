@@ -192,7 +192,7 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
         co_return format_error(
             fmt::format("{} contains no metadata log, but {} contains topics: restore the metadata "
                         "log, or those topics would be lost. `ottla quorum recover` takes it from "
-                        "another node",
+                        "another node, and on a single node sets the topics aside",
                         metadata_log, directory->path()));
     }
     CO_TRY(const bool awaits, co_await awaits_others(ports.files, home, beginning));

@@ -74,9 +74,24 @@ std::optional<std::string> Founding::conflict(const Request& request,
         "This happens when a majority of the controllers starts with empty disks. Their nodes "
         "reject each other. {}, empty their log directories (what was written to the newer cluster "
         "is lost), and start them with ottla.allow.new.cluster=false and "
-        "ottla.votes.without.log=true. But if the newer cluster comes from `ottla restore`, keep "
-        "it, and restore the nodes of the older one too",
+        "ottla.votes.without.log=true. A rehearsal is a newer cluster too, and needs its own "
+        "controller addresses. So is a node on which `ottla restore` has run: keep that instead "
+        "only if the older cluster is to be given up",
         utc(own), other.id.value(), utc(other.founded_at), advice);
+}
+
+bool Founding::is_unproven(const Request& request) const {
+    const auto* const vote = std::get_if<VoteRequest>(&request);
+    const bool claims_a_log = vote != nullptr
+                                  ? vote->log.end > Offset{0}
+                                  : std::holds_alternative<BeginEpochRequest>(request) ||
+                                        std::holds_alternative<EndEpochRequest>(request);
+    return claims_a_log && sender_of(request).founded_at != founded_at_;
+}
+
+bool Founding::is_unproven(const FetchAnswer& response) const {
+    return response.founded_at != founded_at_ &&
+           (response.error == ErrorCode::none || response.leader.epoch > LeaderEpoch{0});
 }
 
 }  // namespace ottla::raft

@@ -7,7 +7,8 @@
 // that Apache Kafka and earlier versions ignore, and quorum-state keeps it after that batch is deleted.
 //
 // Invariant: founded_at() is known only once that batch is committed, and never changes afterwards. So two nodes that
-// know different times are never members of one cluster. pure
+// know different times are never members of one cluster. `ottla restore` gives its nodes their time before they have a
+// log, and they deal only with nodes that know it, since the cluster that they were restored from may know none. pure
 #pragma once
 
 #include <optional>
@@ -35,6 +36,11 @@ public:
     /// leader has everything that is committed, so it judges its followers' fetches before its own first commit.
     [[nodiscard]] std::optional<std::string> conflict(const Request& request,
                                                       std::optional<LeaderEpoch> led_epoch) const;
+
+    /// Whether a candidate with a log, or a leader, fails to show that it is of this founding.
+    [[nodiscard]] bool is_unproven(const Request& request) const;
+    /// The same for a fetch response that has records or names an epoch.
+    [[nodiscard]] bool is_unproven(const FetchAnswer& response) const;
 
 private:
     WallTime first_batch_ = kFoundingUnknown;

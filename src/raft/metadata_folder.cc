@@ -106,6 +106,14 @@ Task<Status> write_state_file(FileSystem& files, std::string folder, const Metad
                                              Buffer::copy_of(json));
 }
 
+Task<std::string> read_cluster_id(FileSystem& files, std::string folder) {
+    const auto bytes =
+        co_await storage::read_file(files, join_path(folder, kClusterIdFile), kMaxSmallFileBytes);
+    const std::string_view text = bytes ? bytes->text() : "";
+    if (!text.ends_with('\n') || text.contains('\0')) co_return "";
+    co_return std::string(text.substr(0, text.size() - 1));
+}
+
 Task<Result<MetadataCopy>> read_metadata_copy(FileSystem& files, std::string folder) {
     CO_TRY(const auto entries, co_await files.list(folder));
     if (std::ranges::any_of(entries, is_staged_replacement))

@@ -28,6 +28,10 @@ inline constexpr std::string_view kDivergedMarker = ".ottla-diverged";
 inline constexpr std::string_view kUnreviewedMarker = ".ottla-unreviewed";
 /// In the folder itself: a recovery has formatted this node, which has not registered since.
 inline constexpr std::string_view kRebuildMarker = ".ottla-rebuild";
+/// In the folder itself: `ottla restore` has written this node, which has not joined since.
+inline constexpr std::string_view kRestoredMarker = ".ottla-restored";
+/// The cluster id and a newline, so that a copy of the folder alone says whose it is.
+inline constexpr std::string_view kClusterIdFile = ".ottla-cluster-id";
 
 struct MetadataCopy {
     SnapshotId snapshot;
@@ -47,6 +51,8 @@ struct MetadataCopy {
 Task<Result<HistoryFile>> read_history_file(FileSystem& files, std::string folder);
 Task<Status> write_history_file(FileSystem& files, std::string folder, HistoryFile history);
 Task<Status> write_state_file(FileSystem& files, std::string folder, const MetadataCopy& copy);
+/// Empty if the file is missing or torn.
+Task<std::string> read_cluster_id(FileSystem& files, std::string folder);
 
 /// Reads as far as the log is intact.
 Task<Result<MetadataCopy>> read_metadata_copy(FileSystem& files, std::string folder);

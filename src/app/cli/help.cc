@@ -248,8 +248,9 @@ Run it on every node of the new cluster before that node's first start (docs/RES
   --reattach           also bring back the segments that the point does not name
   --rehearse           make a cluster that reads the store and never writes to it
   --release TIME       let the held points up to this time expire
+  --reclaim            give the store back to this node's cluster, from a restore that has taken it
   --brokers 1,2,3      the brokers of the new cluster; default: those of the old one
-  --standalone         make this controller the first voter of a dynamic quorum
+  --standalone         make this controller, and no other, the first voter of a dynamic quorum
   --accept-loss        go on without what is missing or corrupt, and abandon later segments
   --force              take the store from a cluster that seems to run, or from another restore
   --ignore-formatted   succeed without a change if the node has data

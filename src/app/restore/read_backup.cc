@@ -345,10 +345,15 @@ private:
     /// The cluster that the store is taken from may be a later one than that of the point.
     Task<Status> note_store(RestorePlan& plan) {
         plan.last_image = plan.image;
-        if (choice_.is_rehearsal)
+        if (choice_.is_rehearsal) {
+            // Its records are to be read, however old they are by now.
+            CO_TRY_STATUS(
+                plan.configure(metadata::ResourceType::broker, "",
+                               {{std::string(setting::kOttlaRemoteRetentionPaused.name), "true"}}));
             co_return plan.configure(metadata::ResourceType::topic,
                                      std::string(remote::kBackupResource),
                                      {{std::string(remote::kRehearsalKey), "true"}});
+        }
         plan.last_point = points_.points().back().name;
         for (const ListedPoint& listed : std::views::reverse(points_.points())) {
             if (listed.key == plan.point_key) break;

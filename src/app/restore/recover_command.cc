@@ -71,8 +71,19 @@ void print_copies(const QuorumRecovery& recovery, OutputFormat format) {
 /// A broker whose copy was not compared may have acted on later changes.
 void print_limits(const QuorumRecovery& recovery) {
     const SurvivingCopy& chosen = recovery.chosen();
+    if (recovery.starts_empty())
+        return notice(
+            "no metadata has survived, so settings, ACLs and users are lost. The node will set its "
+            "logs aside: adopt each topic with `ottla topic undelete`");
     if (chosen.is_empty())
         return notice("this node has no metadata, and will copy it from the other voters");
+    for (const SurvivingCopy& one : recovery.copies()) {
+        if (!recovery.is_identified(one))
+            notice(
+                fmt::format("warning: {} has no meta.properties, so it may belong to another "
+                            "cluster than {}: copy that file with it",
+                            one.path, recovery.cluster_id()));
+    }
     std::set<int32_t> unseen;
     for (const auto& [id, broker] : chosen.image->brokers) unseen.insert(id.value());
     for (const SurvivingCopy& one : recovery.copies()) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -20,7 +21,11 @@
 #include "app/restore/point_reader.h"
 #include "app/restore/restore_node.h"
 #include "app/restore/restore_report.h"
+#include "app/restore/store_takeover.h"
 #include "base/settings/object_store.h"
+#include "base/settings/quorum.h"
+#include "base/settings/topic.h"
+#include "metadata/effective_settings.h"
 #include "node/quorum/quorum_setup.h"
 
 namespace ottla::app {
@@ -35,6 +40,7 @@ struct RestoreRequest {
     OutputFormat format = OutputFormat::table;
     bool accepts_loss = false;
     bool lists = false;
+    bool reclaims = false;
     std::optional<WallTime> release;
 };
 
@@ -85,6 +91,40 @@ Task<Status> release_points(remote::BackupStore& store, WallTime time) {
     co_return Status();
 }
 
+Task<Status> reclaim(Ports ports,
+                     RestoreContext& context,
+                     const broker::NodeFacts& node,
+                     bool is_forced) {
+    CO_TRY(const bool has_changed, co_await reclaim_store(ports, context, node, is_forced));
+    notice(has_changed ? "the store belongs to the cluster of this node again. `ottla cluster "
+                         "health` names the remote segments that the other cluster has deleted"
+                       : "the store belongs to the cluster of this node already");
+    co_return Status();
+}
+
+/// The table lists records that are past their retention too.
+void warn_of_expired_records(const RestorePlan& plan, const broker::NodeFacts& node, WallTime now) {
+    const Settings settings = metadata::with_dynamic(
+        node.settings, plan.image.config(metadata::ResourceType::broker, ""));
+    if (settings.flag(setting::kOttlaRemoteRetentionPaused)) return;
+    const auto has_expired = [&](const RestoredPartition& partition) {
+        if (partition.segments.empty()) return false;
+        const int64_t retention_ms = topic_number(
+            settings, plan.image.config(metadata::ResourceType::topic, partition.name.topic),
+            topic_setting::kRetentionMs);
+        const WallTime time = partition.segments.front().max_timestamp;
+        return retention_ms >= 0 && time >= WallTime{0} &&
+               now.value() - time.value() > retention_ms;
+    };
+    const auto first = std::ranges::find_if(plan.partitions, has_expired);
+    if (first == plan.partitions.end()) return;
+    notice(fmt::format(
+        "warning: {} partition(s), first {}, have records that are past their retention.ms, and "
+        "are deleted at the start. To keep them, start every node with "
+        "ottla.remote.retention.paused=true",
+        std::ranges::count_if(plan.partitions, has_expired), first->label()));
+}
+
 void print_outcome(const RestorePlan& plan,
                    const broker::NodeFacts& node,
                    const RestoreRequest& request) {
@@ -112,15 +152,20 @@ void print_outcome(const RestorePlan& plan,
     if (request.options.is_dry_run) return notice("this was a dry run: nothing was written");
     const bool is_alone = node.is_broker && plan.brokers.size() == 1 &&
                           request.options.beginning == raft::Beginning::alone;
+    const std::string_view voter_hint =
+        node.settings.list(setting::kControllerQuorumVoters).empty()
+            ? ", except that exactly one controller gets --standalone"
+            : "";
     notice(fmt::format("node {} of cluster {} is restored and can be started{}{}", node.id.value(),
                        plan.cluster_id,
                        request.options.point.is_rehearsal
-                           ? " as a rehearsal, which never writes to the store"
+                           ? " as a rehearsal, which never writes to the store and whose "
+                             "retention is paused"
                            : "",
                        is_alone ? ""
                                 : fmt::format(". Restore every controller and the brokers {} with "
-                                              "the same options before their first start",
-                                              fmt::join(plan.brokers, ","))));
+                                              "the same options before their first start{}",
+                                              fmt::join(plan.brokers, ","), voter_hint)));
 }
 
 Task<Status> serve_request(Ports ports,
@@ -132,9 +177,12 @@ Task<Status> serve_request(Ports ports,
     if (request.release) co_return co_await release_points(store, *request.release);
     NoticeLog log;
     RestoreContext context(store, log, request.accepts_loss);
+    if (request.reclaims)
+        co_return co_await reclaim(ports, context, node, request.options.is_forced);
     CO_TRY(const auto plan, co_await restore_node(ports, context, node, request.options));
     if (plan) {
         print_outcome(*plan, node, request);
+        warn_of_expired_records(*plan, node, ports.runtime.wall_time());
     } else {
         notice(fmt::format(
             "the log directories of node {} are already formatted: nothing was restored",
@@ -181,9 +229,12 @@ Result<RestoreRequest> take_restore_request(Arguments& arguments) {
     options.point.is_rehearsal = arguments.flag("--rehearse");
     request.lists = arguments.flag("--list");
     const bool restores = brokers || options.point.at || options.point.reattaches ||
-                          options.point.is_rehearsal || options.is_dry_run || options.is_forced ||
-                          request.accepts_loss;
-    if (int{request.lists} + int{request.release.has_value()} + int{restores} > 1)
+                          options.point.is_rehearsal || options.is_dry_run || request.accepts_loss;
+    request.reclaims = arguments.flag("--reclaim");
+    if (request.reclaims && (restores || request.lists || request.release))
+        return usage_error("--reclaim takes no other option of a restore but --force");
+    if (int{request.lists} + int{request.release.has_value()} + int{restores || options.is_forced} >
+        1)
         return usage_error("--list and --release take no other option of a restore");
     return request;
 }

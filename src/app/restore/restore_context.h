@@ -18,6 +18,7 @@ public:
 
     [[nodiscard]] remote::BackupStore& store() const { return store_; }
     [[nodiscard]] bool accepts_loss() const { return accepts_loss_; }
+    void inform(std::string_view text) { log_.write(LogLevel::info, text); }
     void warn(std::string_view text) { log_.write(LogLevel::warning, text); }
     /// Succeeds, with a warning, if the error is damage and the operator accepts that.
     Status tolerate(std::string_view subject, const Error& error);

@@ -9,6 +9,7 @@
 #include "node/directories/incarnation_files.h"
 #include "node/directories/log_directories.h"
 #include "ottla/fan_out.h"
+#include "raft/metadata_folder.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
 #include "storage/segment/atomic_file.h"
@@ -144,6 +145,7 @@ Task<Status> DirectoryRestorer::write_quorum(const RestorePlan& plan) {
             files_, storage::join_path(folder, raft::snapshot_file_name(snapshot.id)),
             raft::encode_snapshot(snapshot)));
     }
+    CO_TRY_STATUS(co_await write_text(folder, raft::kRestoredMarker, ""));
     const std::string json =
         raft::to_json(state, snapshot.kraft_version.value_or(0), raft::VoterSet());
     co_return co_await write_text(folder, "quorum-state", json);

@@ -14,6 +14,7 @@
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 #include "config/node_facts.h"
+#include "controller/clocks.h"
 #include "features/backup/clone_guard.h"
 #include "features/backup/led_partitions.h"
 #include "features/backup/ownership.h"
@@ -22,6 +23,7 @@
 #include "metadata/trash.h"
 #include "ottla/workers.h"
 #include "remote/backup/saved_metadata.h"
+#include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::backup {
@@ -183,6 +185,23 @@ private:
 
     // Restore points.
 
+    Task<Result<controller::ClusterTime>> cluster_time() {
+        CO_TRY(const auto response,
+               co_await services_.controller.send(controller::clock_request()));
+        auto time = controller::read_clock_response(response);
+        CHECK(time.has_value(), "this node itself has responded");
+        // Without its quorum a broker goes on with the backup, by what it last knew.
+        if (time->earliest) clock_correction_ms_ = time->agreed.value() - time->own.value();
+        time->agreed = WallTime{time->own.value() + clock_correction_ms_};
+        co_return *time;
+    }
+
+    Task<Status> collect() {
+        CO_TRY(const controller::ClusterTime time, co_await cluster_time());
+        if (!time.earliest) co_return fail(ErrorCode::would_block);
+        co_return co_await writer_->collect(intervals().collection, audit_, *time.earliest);
+    }
+
     Task<> audit_segments() {
         constexpr int64_t kRequestsPerInterval = 8;
         while (!background_.is_stopped()) {
@@ -200,7 +219,8 @@ private:
     /// Returns the number of its requests.
     Task<Result<int64_t>> run_audit() {
         CO_TRY_STATUS(co_await check_writer());
-        const WallTime started_at = runtime().wall_time();
+        CO_TRY(const controller::ClusterTime time, co_await cluster_time());
+        const WallTime started_at = time.agreed;
         const broker::StoreUse use = co_await logs_.store_use();
         if (!use.is_current) co_return fail(ErrorCode::would_block);
         std::vector<broker::StoredSegments> expected;
@@ -246,8 +266,7 @@ private:
                 status_.report(Activity::write_point, updated);
                 co_await publish_point(*generation);
                 if (updated && may_delete_ && writer_ && writer_->is_collection_due()) {
-                    const Status collected =
-                        co_await writer_->collect(intervals().collection, audit_);
+                    const Status collected = co_await collect();
                     status_.report(Activity::collect, collected);
                 }
             }
@@ -265,8 +284,9 @@ private:
             listed_at_ = now;
             co_await publish_point(generation);
         }
-        const bool is_due = !point_ || std::abs(runtime().wall_time().value() -
-                                                point_->name.time.value()) >= every.idle.count();
+        CO_TRY(const controller::ClusterTime time, co_await cluster_time());
+        const bool is_due = !point_ || std::abs(time.agreed.value() - point_->name.time.value()) >=
+                                           every.idle.count();
         if (is_due && !expects_point_since_) expects_point_since_ = now;
         if (!should_write_points(every)) {
             writer_.reset();
@@ -280,10 +300,10 @@ private:
             next_poll_ = now;
         }
         if (now >= next_poll_) {
-            CO_TRY_STATUS(co_await writer_->read_reports());
+            CO_TRY_STATUS(co_await writer_->read_reports(time.earliest.value_or(WallTime{0})));
             next_poll_ = now + every.poll;
         }
-        co_return co_await writer_->update(is_due, may_delete_);
+        co_return co_await writer_->update(is_due, may_delete_, clock_correction_ms_);
     }
 
     /// A broker before this one may lack the store, or have a wrong one.
@@ -417,7 +437,7 @@ private:
                 oldest = co_await find_oldest_unsaved();
             }
             status_.update(known_.newest, known_.list, audit_.missing, oldest,
-                           std::max<Duration>(3 * every.idle, seconds(60)));
+                           std::max<Duration>(3 * every.idle, seconds(60)), clock_correction_ms_);
             (void)co_await background_.sleep_for(seconds(1));
         }
     }
@@ -436,6 +456,8 @@ private:
     std::optional<Ownership> ownership_;
     std::optional<CloneGuard> clones_;
     SegmentAudit audit_;
+    /// What to add to this node's clock for the time of the cluster.
+    int64_t clock_correction_ms_ = 0;
     bool is_point_awaited_ = false;
     std::optional<remote::PackWriter> packs_;
     KnownPoints known_;

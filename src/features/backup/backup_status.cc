@@ -71,13 +71,15 @@ void BackupStatus::update(const remote::RestorePointPtr& newest,
                           const remote::PointList& list,
                           const remote::MissingSegments& missing,
                           OldestUnsaved oldest,
-                          Duration max_age) {
+                          Duration max_age,
+                          int64_t clock_correction_ms) {
     const WallTime now = services_.ports.runtime.wall_time();
     if (!started_at_) started_at_ = now;
     const auto seconds_since = [now](WallTime time) {
         return (now.value() - std::min(time, now).value()) / 1000;
     };
-    point_age_.set(seconds_since(newest ? newest->name.time : *started_at_));
+    point_age_.set(seconds_since(newest ? WallTime{newest->name.time.value() - clock_correction_ms}
+                                        : *started_at_));
     copied_lag_.set(seconds_since(oldest.copied));
     tiered_lag_.set(seconds_since(oldest.tiered));
     points_.set(std::ssize(list.points));

@@ -36,7 +36,8 @@ public:
                 const remote::PointList& list,
                 const remote::MissingSegments& missing,
                 OldestUnsaved oldest,
-                Duration max_age);
+                Duration max_age,
+                int64_t clock_correction_ms);
     [[nodiscard]] std::vector<std::string> problems() const;
 
 private:

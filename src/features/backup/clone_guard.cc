@@ -30,21 +30,40 @@ CloneGuard::CloneGuard(const broker::Services& services, remote::BackupStore& st
       roll_(store.runtime().random(), place_of(services.node)) {}
 
 Task<> CloneGuard::run_round(uint32_t generation, std::chrono::milliseconds interval) {
-    // A broker that is cut off from its cluster must not hold up its replacement.
-    const broker::NodeReport node = co_await services_.controller.report();
-    if (node.active_controller != kNoBroker) last_round_ = co_await call_roll(generation, interval);
-}
-
-Task<Status> CloneGuard::call_roll(uint32_t generation, std::chrono::milliseconds interval) {
     const std::string folder =
         fmt::format("{}{}-{}/", remote::kProcessesFolder, generation, services_.node.id.value());
-    CO_TRY(const std::vector<ObjectInfo> objects, co_await store_.list(folder));
+    // A broker that is cut off from its cluster must not hold up its replacement.
+    const broker::NodeReport node = co_await services_.controller.report();
+    if (node.active_controller == kNoBroker) {
+        (void)co_await respond_to_calls(folder);  // The next round tries again.
+    } else {
+        last_round_ = co_await call_roll(folder, interval);
+    }
+}
+
+Task<Result<std::vector<remote::ProcessMark>>> CloneGuard::read_marks(std::string folder) {
+    CO_TRY(const std::vector<ObjectInfo> objects, co_await store_.list(std::move(folder)));
     std::vector<remote::ProcessMark> marks;
     for (const ObjectInfo& object : objects) {
         if (const auto mark =
                 remote::ProcessMark::parse(object.key.substr(object.key.rfind('/') + 1)))
             marks.push_back(*mark);
     }
+    co_return marks;
+}
+
+Task<Status> CloneGuard::respond_to_calls(std::string folder) {
+    CO_TRY(const std::vector<remote::ProcessMark> marks, co_await read_marks(folder));
+    for (const remote::ProcessMark& mark : marks) {
+        if (!mark.is_call()) continue;
+        CO_TRY_STATUS(co_await store_.write(
+            fmt::format("{}{}{}", folder, remote::kCallResponsePrefix, mark.process), Buffer()));
+    }
+    co_return Status();
+}
+
+Task<Status> CloneGuard::call_roll(std::string folder, std::chrono::milliseconds interval) {
+    CO_TRY(const std::vector<remote::ProcessMark> marks, co_await read_marks(folder));
     const auto actions = roll_.on_listing(marks, static_cast<uint64_t>(interval.count()));
     if (actions.write)
         CO_TRY_STATUS(co_await store_.write(folder + actions.write->name(), Buffer()));

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "remote/backup/backup_store.h"
 #include "remote/backup/roll_call.h"
@@ -29,7 +30,9 @@ public:
 private:
     using Standing = remote::RollCall::Standing;
 
-    Task<Status> call_roll(uint32_t generation, std::chrono::milliseconds interval);
+    Task<Result<std::vector<remote::ProcessMark>>> read_marks(std::string folder);
+    Task<Status> respond_to_calls(std::string folder);
+    Task<Status> call_roll(std::string folder, std::chrono::milliseconds interval);
 
     const broker::Services& services_;
     remote::BackupStore& store_;

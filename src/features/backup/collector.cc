@@ -46,7 +46,8 @@ bool Collector::is_purged(const std::string& key) const {
 Task<Result<bool>> Collector::run(remote::PointList& list,
                                   const remote::RestorePoint& newest,
                                   const Reports& reports,
-                                  SegmentAudit audit) {
+                                  SegmentAudit audit,
+                                  WallTime now) {
     auto note_audit = [&] {
         history_.set_missing_segments(audit.missing);
         return true;
@@ -70,14 +71,16 @@ Task<Result<bool>> Collector::run(remote::PointList& list,
                                      ? INT64_MAX
                                      : settings.number(setting::kOttlaBackupRetentionMs);
     CO_TRY(std::vector<ObjectInfo> packs, co_await store_.list(remote::kPacksFolder));
-    CO_TRY_STATUS(co_await expire_points(list, packs, retention_ms, audit.started_at));
-    auto find_unused = [&, now = store_.runtime().wall_time()] {
+    CO_TRY_STATUS(
+        co_await expire_points(list, packs, retention_ms, std::min(audit.started_at, now)));
+    auto find_unused = [&] {
+        CHECK(log_starts(list).has_value(), "no pack is deleted before every point was read");
         history_.keep_only(list);
         return take_unused(packs, reports, now);
     };
     std::vector<std::string> unused = co_await run_on_worker(store_.runtime(), find_unused);
     CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
-    if (may_have_heads_) CO_TRY_STATUS(co_await remove_heads(list, retention_ms));
+    if (may_have_heads_) CO_TRY_STATUS(co_await remove_heads(list, retention_ms, now));
     co_return co_await erase_purged(packs);
 }
 
@@ -109,6 +112,10 @@ Task<Status> Collector::expire_points(remote::PointList& list,
     };
     const std::vector<remote::BackupName> expired =
         co_await run_on_worker(store_.runtime(), decide);
+    for (const remote::BackupName& name : expired) {
+        CHECK(!list.held.contains(name) && name < list.points.rbegin()->first,
+              "neither a held point nor the newest one expires");
+    }
     std::vector<std::string> keys(expired.size());
     std::ranges::transform(expired, keys.begin(), &remote::point_key);
     CO_TRY_STATUS(co_await store_.remove(std::move(keys)));
@@ -170,12 +177,13 @@ Task<Status> Collector::erase_in(ObjectInfo pack) {
 
 /// The backup of version 0.3 expires like a point before the first, but only where even the oldest
 /// point has replaced it.
-Task<Status> Collector::remove_heads(const remote::PointList& list, int64_t retention_ms) {
+Task<Status> Collector::remove_heads(const remote::PointList& list,
+                                     int64_t retention_ms,
+                                     WallTime now) {
     const metadata::ImagePtr image = services_.metadata.image_pointer();
     const bool is_upgraded = metadata::first_node_below(*image, metadata::kTrashLevel) == kNoBroker;
     const auto [name, size] = *list.points.begin();
-    const bool has_expired =
-        is_upgraded && store_.runtime().wall_time().value() - name.time.value() >= retention_ms;
+    const bool has_expired = is_upgraded && now.value() - name.time.value() >= retention_ms;
     if (!has_expired && purged_.empty()) co_return Status();
     CO_TRY(const auto objects, co_await store_.list(remote::kPartitionsFolder));
     CO_TRY(const auto heads, co_await store_.list(remote::kClusterBackupFolder));

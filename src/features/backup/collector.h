@@ -36,7 +36,8 @@ public:
     Task<Result<bool>> run(remote::PointList& list,
                            const remote::RestorePoint& newest,
                            const Reports& reports,
-                           SegmentAudit audit);
+                           SegmentAudit audit,
+                           WallTime now);
 
     /// Nothing until it has read all these points.
     [[nodiscard]] std::optional<std::map<remote::PartitionId, Offset>> log_starts(
@@ -57,7 +58,7 @@ private:
                                          WallTime now) const;
     Task<Result<bool>> erase_purged(const std::vector<ObjectInfo>& packs);
     Task<Status> erase_in(ObjectInfo pack);
-    Task<Status> remove_heads(const remote::PointList& list, int64_t retention_ms);
+    Task<Status> remove_heads(const remote::PointList& list, int64_t retention_ms, WallTime now);
 
     const broker::Services& services_;
     remote::BackupStore& store_;

@@ -11,10 +11,13 @@
 #include "base/printable.h"
 #include "config/node_facts.h"
 #include "metadata/extensions.h"
+#include "ottla/log.h"
+#include "remote/backup/restore_progress.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "remote/format/segment_objects.h"
 #include "remote/store/store_config.h"
+#include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::backup {
@@ -86,10 +89,12 @@ Task<Result<uint32_t>> Ownership::read_or_claim() {
         CO_TRY(owner, co_await claim(topic->id));
     }
     if (owner->id != topic->id) {
+        CO_TRY_STATUS(co_await take_back(topic->id));
         co_return fail(ErrorCode::invalid_config,
                        fmt::format("{} belongs to another cluster, so this one writes nothing "
-                                   "there. Use another prefix or folder; "
-                                   "if this cluster has lost its disks, see `ottla restore`",
+                                   "there. Use another prefix or folder. If this cluster has lost "
+                                   "its disks, see `ottla restore`; if a restore has taken the "
+                                   "store from it by mistake, run `ottla restore --reclaim`",
                                    location_));
     }
     // Each node is restored from the store on its own, and all must find the same content.
@@ -106,8 +111,24 @@ Task<Result<uint32_t>> Ownership::read_or_claim() {
         CO_TRY_STATUS(co_await check_location(owner->generation));
         is_identified_ = true;
     }
+    CHECK(is_identified_ && owner->id == topic->id, "a cluster writes only to its own store");
     (void)co_await logs_.record_claim();  // The next check tries again.
     co_return owner->generation;
+}
+
+Task<Status> Ownership::take_back(Uuid id) {
+    // Without its quorum, this may be what is left of a cluster that is being replaced.
+    const broker::NodeReport node = co_await services_.controller.report();
+    if (node.active_controller == kNoBroker) co_return Status();
+    CO_TRY(const bool is_undone, co_await remote::undo_provisional_restores(store_, id));
+    if (!is_undone) co_return Status();
+    services_.log.write(
+        LogLevel::warning,
+        fmt::format("backup: `ottla restore` had taken {} while this cluster was down, and has run "
+                    "on at most half of the brokers, so this cluster has taken it back. Empty the "
+                    "log directories of the restored nodes, and start them without a restore",
+                    location_));
+    co_return fail(ErrorCode::would_block);
 }
 
 Task<Result<remote::StoreOwner>> Ownership::claim(Uuid id) {

@@ -36,6 +36,8 @@ public:
 
 private:
     Task<Result<uint32_t>> read_or_claim();
+    /// From a provisional restore (restore_progress.h). would_block if it has.
+    Task<Status> take_back(Uuid id);
     Task<Result<remote::StoreOwner>> claim(Uuid id);
     Task<Result<std::optional<remote::StoreOwner>>> owner_of_backup(Uuid id);
     Task<Status> check_identity(bool has_backup);

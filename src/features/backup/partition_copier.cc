@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include "config/internal_topic_names.h"
@@ -46,9 +45,7 @@ PartitionCopier::PartitionCopier(const broker::Services& services,
     : services_(services),
       logs_(logs),
       key_{partition.topic_id(), partition.log_name().partition},
-      epoch_(partition.leadership().epoch),
-      base_(std::make_shared<const remote::PartitionBackup>()),
-      backup_(base_) {
+      epoch_(partition.leadership().epoch) {
     if (partition.log_name().topic == broker::kGroupTopic) commits_.emplace();
 }
 
@@ -73,24 +70,23 @@ bool PartitionCopier::is_own(const remote::PartitionBackup& backup, const CopyRo
 }
 
 bool PartitionCopier::needs_update(replication::Partition& partition, const CopyRound& round) {
-    // The last report of the previous leader may reach a point after this one has begun.
     const remote::PartitionBackupPtr stored = round.point.find({key_.topic_id, key_.index});
-    if (stored && (backup_ == base_ || !is_own(*stored, round)) &&
-        (stored->version() != base_->version() || stored->history_start != base_->history_start)) {
-        base_ = backup_ = stored;
+    if (backups_.follow(stored, stored && is_own(*stored, round))) {
         copied_.reset();
         update_.reset();
         if (commits_) commits_.emplace();
     }
-    return update_ || copied_ != state_of(partition) || lacks_a_pack(*backup_, round.point) ||
-           backup_->generation != round.point.name.generation;
+    return update_ || copied_ != state_of(partition) ||
+           lacks_a_pack(backups_.latest(), round.point) ||
+           backups_.latest().generation != round.point.name.generation;
 }
 
 void PartitionCopier::add_to(remote::BackupReport& report, const CopyRound& round) const {
     const remote::PartitionId id{key_.topic_id, key_.index};
     const remote::PartitionBackupPtr stored = round.point.find(id);
-    if (is_own(*backup_, round) && (!stored || stored->version() != backup_->version()))
-        report.partitions.emplace(id, backup_);
+    if (is_own(backups_.latest(), round) &&
+        (!stored || stored->version() != backups_.latest().version()))
+        report.partitions.emplace(id, backups_.latest_pointer());
     if (!update_) return;
     for (const remote::Extent& extent : update_->next.extents)
         report.unfinished_packs.insert(extent.key);
@@ -101,7 +97,7 @@ Status PartitionCopier::begin(const CopyRound& round) {
     const storage::Log& log = partition->log();
     const Offset epoch_start = partition->replicas().epoch_start();
     if (partition->high_watermark() < epoch_start) return fail(ErrorCode::would_block);
-    const remote::PartitionBackup& last = *backup_;
+    const remote::PartitionBackup& last = backups_.latest();
     const WallTime now = services_.ports.runtime.wall_time();
     update_ = {last, state_of(*partition), log.last_stable_offset(),
                partition->purges().info(last.end).count};
@@ -109,11 +105,13 @@ Status PartitionCopier::begin(const CopyRound& round) {
     next.kind = backup_kind(*partition);
     next.generation = round.point.name.generation;
     // All that earlier leaders have committed lies below this epoch. Compaction can only hide epochs.
+    const bool has_other_epoch = last.end > std::max(log.log_start(), last.log_start) &&
+                                 log.epoch_at(last.end - 1) > last.last_epoch;
+    // The backup that a generation begins with has the right end, but not always the last epoch.
     const bool has_lost_records =
-        !is_own(last, round) && last.generation == next.generation &&
-        last.kind != BackupKind::none &&
-        (last.end > epoch_start || (last.end > std::max(log.log_start(), last.log_start) &&
-                                    log.epoch_at(last.end - 1) > last.last_epoch));
+        !is_own(last, round) && last.kind != BackupKind::none &&
+        (last.generation == next.generation ? last.end > epoch_start || has_other_epoch
+                                            : last.end > epoch_start && last.leader_epoch < epoch_);
     if (has_lost_records)
         next.history_start = std::max(now, WallTime{last.history_start.value() + 1});
     // A restore changes committed offsets, and may have skipped corrupt extents.
@@ -133,7 +131,6 @@ Status PartitionCopier::begin(const CopyRound& round) {
     next.written = now;
     next.writer = round.packs.writer();
     next.leader_epoch = epoch_;
-    ++next.revision;
     return {};
 }
 
@@ -171,6 +168,7 @@ Task<Result<bool>> PartitionCopier::step(CopyRound& round) {
 Task<Result<bool>> PartitionCopier::advance(CopyRound& round) {
     if (!update_) CO_TRY_STATUS(begin(round));
     remote::PartitionBackup& next = update_->next;
+    CHECK(is_own(next, round), "an update is of this leader");
     Chain content;
     if (next.kind == BackupKind::segments) {
         CO_TRY(content, co_await read_segment_list());
@@ -179,8 +177,9 @@ Task<Result<bool>> PartitionCopier::advance(CopyRound& round) {
     }
     const bool is_complete = next.kind != BackupKind::batches || next.end >= update_->target;
     // The leader has yet to learn of a segment, or of the end of a transaction.
-    if (is_complete && next.end < backup_->end && next.kind == backup_->kind &&
-        next.generation == backup_->generation && next.history_start == backup_->history_start)
+    if (is_complete && next.end < backups_.latest().end && next.kind == backups_.latest().kind &&
+        next.generation == backups_.latest().generation &&
+        next.history_start == backups_.latest().history_start)
         co_return fail(ErrorCode::would_block);
     if (!content.empty()) {
         Runtime& runtime = services_.ports.runtime;
@@ -258,14 +257,14 @@ Status PartitionCopier::finish(CopyRound& round) {
     remote::PartitionBackup& next = update_->next;
     next.last_epoch = partition->log().epoch_at(next.end - 1);
     copied_ = update_->state;
-    const remote::PartitionBackup& last = *backup_;
+    const remote::PartitionBackup& last = backups_.latest();
     const bool has_same_content = is_own(last, round) && next.generation == last.generation &&
                                   next.kind == last.kind && next.log_start == last.log_start &&
                                   next.extents == last.extents;
     if (has_same_content && next.end == last.end) return {};
     // Repeated commits move only the end, which can wait for another report.
     if (!has_same_content || !commits_) round.has_changes = true;
-    backup_ = std::make_shared<const remote::PartitionBackup>(std::move(next));
+    backups_.add(std::move(next));
     return {};
 }
 

@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "contracts/remote_logs.h"
+#include "remote/backup/backup_revisions.h"
 #include "remote/backup/packs.h"
 #include "remote/backup/repeated_commits.h"
 #include "replication/partition.h"
@@ -70,9 +71,7 @@ private:
     broker::RemoteLogs& logs_;
     const broker::PartitionKey key_;
     const LeaderEpoch epoch_;
-    /// The backup of another leader that this one has started from.
-    remote::PartitionBackupPtr base_;
-    remote::PartitionBackupPtr backup_;
+    remote::BackupRevisions backups_;
     std::optional<LogState> copied_;
     std::optional<Update> update_;
     std::optional<remote::RepeatedCommits> commits_;

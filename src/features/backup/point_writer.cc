@@ -57,7 +57,7 @@ Task<Status> KnownPoints::refresh(remote::BackupStore& store) {
     co_return Status();
 }
 
-Task<Status> PointWriter::read_reports() {
+Task<Status> PointWriter::read_reports(WallTime earliest) {
     CO_TRY(std::vector<ObjectInfo> objects, co_await store_.list(remote::kReportsFolder));
     std::ranges::sort(objects, std::greater(), &ObjectInfo::key);
     std::set<uint64_t> writers;
@@ -76,8 +76,7 @@ Task<Status> PointWriter::read_reports() {
             if (report) reports_[name->writer] = *std::move(report);
             has_changes_ = true;
         }
-        if (!is_latest ||
-            store_.runtime().wall_time().value() - object.modified.value() > kLeftoverAgeMs)
+        if (!is_latest || earliest.value() - object.modified.value() > kLeftoverAgeMs)
             old_reports_.push_back(object.key);
     }
     std::erase_if(reports_, [&writers](const auto& one) { return !writers.contains(one.first); });
@@ -223,7 +222,7 @@ Task<Status> PointWriter::hold(remote::BackupName point, remote::BackupLoss loss
     co_return Status();
 }
 
-Task<Status> PointWriter::update(bool is_due, bool may_purge) {
+Task<Status> PointWriter::update(bool is_due, bool may_purge, int64_t clock_correction_ms) {
     if (std::exchange(may_purge_, may_purge) != may_purge) has_changes_ = true;
     Runtime& runtime = store_.runtime();
     if (runtime.now() < next_update_) co_return Status();
@@ -252,7 +251,9 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge) {
         if (!owner || owner->id != next.point.owner) co_return fail(ErrorCode::would_block);
         auto& points = known_.list.points;
         next.point.name = {generation(), points.empty() ? 1 : points.rbegin()->first.serial + 1,
-                           runtime.wall_time(), writer_.writer};
+                           WallTime{runtime.wall_time().value() + clock_correction_ms},
+                           writer_.writer};
+        CHECK(!next.point.metadata.key.empty(), "a point is written after its metadata");
         CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
         point_records_ = records_;
         co_await collector_.add(next.point);
@@ -265,14 +266,14 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge) {
     co_return Status();
 }
 
-Task<Status> PointWriter::collect(Duration interval, SegmentAudit audit) {
+Task<Status> PointWriter::collect(Duration interval, SegmentAudit audit, WallTime earliest) {
     next_collection_ = store_.runtime().now() + (interval / 4);
     CO_TRY_STATUS(co_await known_.refresh(store_));
     has_changes_ = true;  // The next point tells the brokers what is kept and what is missing.
     const remote::RestorePointPtr newest = known_.newest;
     if (!newest || newest->name.writer != writer_.writer) co_return Status();
     CO_TRY(const bool is_done,
-           co_await collector_.run(known_.list, *newest, reports_, std::move(audit)));
+           co_await collector_.run(known_.list, *newest, reports_, std::move(audit), earliest));
     CO_TRY_STATUS(co_await store_.remove(std::exchange(old_reports_, {})));
     next_collection_ = is_done ? store_.runtime().now() + interval : Instant();
     co_return Status();

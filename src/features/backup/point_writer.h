@@ -37,14 +37,15 @@ public:
           collector_(services, store) {}
 
     [[nodiscard]] uint32_t generation() const { return writer_.generation; }
-    Task<Status> read_reports();
+    /// `earliest`, here and below: what has expired goes by this time (controller/clocks.h).
+    Task<Status> read_reports(WallTime earliest);
     /// `is_due`: write a point even if nothing has changed. `may_purge`: it may record new purges.
-    Task<Status> update(bool is_due, bool may_purge);
+    Task<Status> update(bool is_due, bool may_purge, int64_t clock_correction_ms);
     [[nodiscard]] bool is_collection_due() const {
         return !has_changes_ && store_.runtime().now() >= next_collection_;
     }
     /// The next one is due `interval` after a complete pass.
-    Task<Status> collect(Duration interval, SegmentAudit audit);
+    Task<Status> collect(Duration interval, SegmentAudit audit, WallTime earliest);
 
 private:
     struct Draft {

@@ -7,15 +7,21 @@
 #include <cmath>
 #include <set>
 
+#include "base/settings/object_store.h"
+#include "base/settings/topic.h"
 #include "base/version.h"
+#include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "features/observability/client_series.h"
 #include "features/observability/group_metrics.h"
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
 #include "health/backup.h"
+#include "health/clocks.h"
 #include "health/mirrors.h"
+#include "ottla/workers.h"
 #include "remote/backup/saved_metadata.h"
+#include "remote/format/metadata_events.h"
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
@@ -27,6 +33,26 @@ namespace {
 Task<Status> answer_at_all(ShardMonitor& there) {
     (void)there;
     co_return Status();
+}
+
+/// Those that the broker would copy to the backup.
+health::Tally led_copied_partitions(const metadata::MetadataImage& image,
+                                    const Settings& settings,
+                                    BrokerId self) {
+    health::Tally led;
+    for (const auto& [name, topic] : image.topics) {
+        const bool has_positions = name == broker::kGroupTopic || name == broker::kShareStateTopic;
+        const bool is_compacted =
+            name != broker::kTransactionTopic && settings.flag(setting::kOttlaBackupCompactedEnable) &&
+            topic_text(settings, image.config(metadata::ResourceType::topic, name),
+                       topic_setting::kCleanupPolicy)
+                .contains("compact");
+        if (!has_positions && !is_compacted) continue;
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition->leader == self) led.add(name, index.value());
+        }
+    }
+    return led;
 }
 
 Task<Status> add_positions(ShardMonitor& there, std::vector<broker::GroupPosition>& positions) {
@@ -151,11 +177,17 @@ Task<std::vector<health::Condition>> Admin::conditions() {
     const health::NodeState node = co_await on(ShardIndex{0}, work);
     std::vector<health::Condition> found = node.conditions();
     health::add_mirror_conditions(monitor_.instance_on(ShardIndex{0}).metrics(), found);
+    health::add_clock_conditions(monitor_.instance_on(router().control()).metrics(), found);
     if (!node_.object_stores.empty()) {
         const Metrics& metrics = monitor_.instance_on(ShardIndex{0}).metrics();
         std::ranges::move(
             health::backup_conditions(metrics, remote::is_rehearsal(metadata_.image())),
             std::back_inserter(found));
+    } else if (metadata_.image().topic(remote::kMetadataTopic)) {
+        auto find = [image = metadata_.image_pointer(), settings = metadata_.settings(),
+                     self = node_.id] { return led_copied_partitions(*image, settings, self); };
+        const health::Tally partitions = co_await run_on_worker(runtime_, find);
+        if (partitions.count > 0) found.push_back(health::missing_store(partitions));
     }
     co_return found;
 }

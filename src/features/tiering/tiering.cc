@@ -71,6 +71,14 @@ public:
         CO_TRY(live.aborted, co_await aborted_across(log, from));
         co_return live;
     }
+    Task<Offset> covered_end(PartitionKey key,
+                             Offset from,
+                             Offset log_end,
+                             std::vector<storage::EpochStart> epochs) override {
+        storage::LeaderEpochs table;
+        table.restore(epochs);
+        co_return metadata_.of(key).covered_end(from, {table, log_end});
+    }
     Task<broker::StoredSegments> stored_segments() override { return metadata_.stored_segments(); }
     Task<bool> has_segments(Uuid topic) override { co_return metadata_.has_segments(topic); }
     Task<broker::StoreUse> store_use() override { return metadata_.store_use(); }

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/printable.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
@@ -37,6 +38,28 @@ Offset common_end(const raft::MetadataCopy& part, const raft::MetadataCopy& whol
 bool lacks_committed(const raft::MetadataCopy& whole, const raft::MetadataCopy& part) {
     const Offset committed = std::max(part.snapshot.end, part.committed.value_or(part.log).end);
     return common_end(part, whole) < std::min(committed, part.log.end);
+}
+
+/// Times, directory ids and topic ids are not repeated in another cluster.
+bool is_same_cluster(const SurvivingCopy& known, const SurvivingCopy& other) {
+    if (known.owner) {
+        const Uuid& directory = known.owner->directory_id;
+        const metadata::Broker* const broker = other.image->broker(known.owner->node_id);
+        const raft::VoterSet* const voters = other.copy.quorum.voters();
+        const raft::Voter* const voter =
+            voters == nullptr ? nullptr : voters->find(known.owner->node_id);
+        if (!directory.is_zero() &&
+            ((broker != nullptr && std::ranges::count(broker->log_dirs, directory) != 0) ||
+             (voter != nullptr && voter->key.directory == directory)))
+            return true;
+    }
+    const WallTime founded_at = known.copy.state.founded_at;
+    return (founded_at != WallTime{0} && founded_at == other.copy.state.founded_at) ||
+           known.copy.quorum.lineage.agreement(known.copy.log, other.copy.quorum.lineage)
+               .is_exact ||
+           std::ranges::any_of(known.image->topics_by_id, [&other](const auto& topic) {
+               return other.image->topic(topic.first) != nullptr;
+           });
 }
 
 }  // namespace
@@ -69,6 +92,8 @@ Task<SurvivingCopy> QuorumRecovery::read(std::string path) {
     const std::string inner = join_path(path, kMetadataFolderName);
     const auto has_inner = co_await ports_.files.status(inner);
     if (has_inner) path = inner;
+    found.cluster_id = co_await raft::read_cluster_id(ports_.files, path);
+    if (found.cluster_id.empty() && found.owner) found.cluster_id = found.owner->cluster_id;
     auto copy = co_await raft::read_metadata_copy(ports_.files, path);
     const auto image = copy ? image_of(*copy) : std::unexpected(copy.error());
     if (!image) {
@@ -85,6 +110,12 @@ Task<SurvivingCopy> QuorumRecovery::read(std::string path) {
 
 Task<Status> QuorumRecovery::compare() {
     copies_.push_back(co_await read(directory_));
+    const auto entries = co_await ports_.files.list(directory_);
+    if (entries) {
+        has_logs_ = std::ranges::any_of(*entries, [](const DirectoryEntry& one) {
+            return one.name != kMetadataFolderName && storage::parse_log_directory(one.name);
+        });
+    }
     if (options_.choice) options_.sources.push_back(*options_.choice);
     for (const std::string& path : options_.sources) {
         if (std::ranges::count(copies_, path, &SurvivingCopy::path) != 0) continue;
@@ -116,6 +147,13 @@ Status QuorumRecovery::check() {
     return check_loss();
 }
 
+bool QuorumRecovery::is_identified(const SurvivingCopy& one) const {
+    return &one == &copies_.front() || one.is_empty() || !one.cluster_id.empty() ||
+           std::ranges::any_of(copies_, [&one](const SurvivingCopy& known) {
+               return !known.cluster_id.empty() && is_same_cluster(known, one);
+           });
+}
+
 Status QuorumRecovery::check_cluster_id() {
     const std::optional<storage::MetaProperties>& own = copies_.front().owner;
     if (own && own->node_id != node_.id) {
@@ -125,13 +163,23 @@ Status QuorumRecovery::check_cluster_id() {
                                 directory_, own->node_id.value(), node_.id.value()));
     }
     cluster_id_ = own ? own->cluster_id : node_.settings.find(setting::kClusterId).value_or("");
+    const bool can_compare = has_logs_ || std::ranges::any_of(copies_, [](const auto& one) {
+                                 return !one.is_empty() && !one.cluster_id.empty();
+                             });
     for (const SurvivingCopy& one : copies_) {
-        if (!one.owner) continue;
-        if (cluster_id_.empty()) cluster_id_ = one.owner->cluster_id;
-        if (cluster_id_ == one.owner->cluster_id) continue;
+        if (can_compare && !is_identified(one)) {
+            return fail(ErrorCode::inconsistent_cluster_id,
+                        fmt::format("{} seems to belong to another cluster: it has no "
+                                    "meta.properties, and nothing in common with this node or the "
+                                    "other copies. Copy that file with it",
+                                    one.path));
+        }
+        if (one.cluster_id.empty()) continue;
+        if (cluster_id_.empty()) cluster_id_ = one.cluster_id;
+        if (cluster_id_ == one.cluster_id) continue;
         return fail(ErrorCode::inconsistent_cluster_id,
                     fmt::format("{} belongs to cluster {}, not to {}", one.path,
-                                one.owner->cluster_id, cluster_id_));
+                                printable(one.cluster_id), printable(cluster_id_)));
     }
     if (!cluster_id_.empty()) return {};
     return fail(ErrorCode::invalid_config,
@@ -150,6 +198,8 @@ Status QuorumRecovery::check_voters() {
         if (!named) return fail(ErrorCode::invalid_argument, "--voters: " + named.error().detail);
         voters_ = named->static_voters;
     }
+    if (voters_.voters.empty() && chosen().is_empty() && setup.beginning == raft::Beginning::alone)
+        voters_.voters.push_back({{node_.id, {}}, LogDirectories::voter_endpoints(node_)});
     if (voters_.voters.empty())
         return fail(ErrorCode::invalid_argument, "name the new voters: --voters ID@HOST:PORT,...");
     // The voter replaces its entry with its advertised address, so another port cannot be meant.
@@ -164,8 +214,14 @@ Status QuorumRecovery::check_voters() {
     }
     if (chosen().is_empty()) {
         if (!voters_.is_only(node_.id) && !options_.choice) return {};
+        const bool may_start_empty = copies_.front().owner && !options_.choice;
+        if (may_start_empty && options_.accepts_loss) return {};
         return fail(ErrorCode::not_found,
-                    "there is no metadata to start the quorum from: give a copy with --from");
+                    fmt::format("there is no metadata to start the quorum from: give a copy with "
+                                "--from{}",
+                                may_start_empty ? ". If no other node has one, --accept-loss "
+                                                  "starts without it, and keeps the logs"
+                                                : ""));
     }
     if (chosen().copy.quorum.kraft_version() > 0 || voters_ == setup.static_voters) return {};
     return fail(ErrorCode::invalid_config,
@@ -248,8 +304,23 @@ Task<Status> QuorumRecovery::execute() {
     co_return Status();
 }
 
+/// Like the log of a new cluster, it only names the voter.
+raft::MetadataCopy QuorumRecovery::empty_copy() const {
+    const std::optional<storage::MetaProperties>& own = copies_.front().owner;
+    CHECK(own.has_value(), "only a formatted node starts without metadata");
+    raft::SnapshotWriting first;
+    first.now = first.last_contained_timestamp = ports_.runtime.wall_time();
+    first.kraft_version = raft::kMaxKraftVersion;
+    first.voters =
+        raft::VoterSet{{{{node_.id, own->directory_id}, LogDirectories::voter_endpoints(node_)}}};
+    raft::MetadataCopy copy;
+    copy.snapshot_bytes = raft::encode_snapshot(first);
+    copy.quorum.read_snapshot(first.id, raft::parse_snapshot(copy.snapshot_bytes).value());
+    return copy;
+}
+
 Task<Status> QuorumRecovery::write_log() {
-    raft::MetadataCopy copy = chosen().copy;
+    raft::MetadataCopy copy = starts_empty() ? empty_copy() : chosen().copy;
     raft::QuorumState state = copies_.front().copy.state;
     // The node must not vote in an ordinary election as if it had all that it once acknowledged.
     const bool is_catching_up = state.is_catching_up || replaces_own();
@@ -257,7 +328,7 @@ Task<Status> QuorumRecovery::write_log() {
         const LeaderEpoch seen = std::max(one.copy.state.epoch, one.copy.log.epoch);
         if (seen > state.epoch) state = {.epoch = seen};
     }
-    state.is_catching_up = is_catching_up && node_.is_controller;
+    state.is_catching_up = is_catching_up && node_.is_controller && !starts_empty();
     state.founded_at = copy.state.founded_at;
     copy.state = state;
     raft::HistoryFile history{std::min(copy.committed.value_or(raft::LogEnd()), copy.log),

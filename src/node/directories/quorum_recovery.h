@@ -32,6 +32,8 @@ struct RecoveryOptions {
 struct SurvivingCopy {
     std::string path;
     std::optional<storage::MetaProperties> owner;
+    /// From the folder itself, or else from `owner`. Empty if neither tells.
+    std::string cluster_id;
     raft::MetadataCopy copy;
     metadata::ImagePtr image;
     /// Why some or all of what it once had cannot be read.
@@ -61,6 +63,12 @@ public:
     [[nodiscard]] const raft::VoterSet& voters() const { return voters_; }
     [[nodiscard]] const std::string& cluster_id() const { return cluster_id_; }
     [[nodiscard]] bool replaces_own() const;
+    /// No metadata has survived, and this node is the only voter. Known after `check`.
+    [[nodiscard]] bool starts_empty() const {
+        return chosen().is_empty() && voters_.is_only(node_.id);
+    }
+    /// Whether anything shows that the copy is of this node's cluster.
+    [[nodiscard]] bool is_identified(const SurvivingCopy& one) const;
     [[nodiscard]] const std::string& folder() const { return folder_; }
 
 private:
@@ -70,6 +78,7 @@ private:
     Status check_voters();
     [[nodiscard]] Status check_loss() const;
     Task<Result<std::vector<std::string>>> find_unformatted();
+    [[nodiscard]] raft::MetadataCopy empty_copy() const;
     Task<Status> write_log();
 
     Ports ports_;
@@ -80,6 +89,7 @@ private:
     std::unique_ptr<LogDirectories> locked_;
     std::vector<SurvivingCopy> copies_;
     size_t chosen_ = 0;
+    bool has_logs_ = false;
     raft::VoterSet voters_;
     std::string cluster_id_;
 };

@@ -29,6 +29,9 @@ broker::NodeReport ControllerRequests::report() const {
 }
 
 Task<Result<Buffer>> ControllerRequests::ask(controller::ControllerAsk request) {
+    // Each node compares the clocks itself.
+    if (controller::is_clock_request(request))
+        co_return co_await node_.quorum.answer_here(std::move(request));
     const Duration timeout = interval_of(node_.config.settings.number(setting::kRequestTimeoutMs));
     if (request.is_single_attempt) {
         const Instant deadline =

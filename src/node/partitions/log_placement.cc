@@ -121,8 +121,12 @@ Result<std::string> LogPlacement::check_lost_logs(const metadata::MetadataImage&
     std::vector<std::string> rebuilt;
     for (const auto& [directory, logs] : lost) {
         const std::string id = to_string(directory);
-        if (std::ranges::find(given_up, id) != given_up.end()) continue;
-        if (may_rebuild || config_.settings.flag(setting::kOttlaRebuildLostDirectories)) {
+        const bool is_given_up = std::ranges::find(given_up, id) != given_up.end();
+        const bool rebuilds =
+            may_rebuild || config_.settings.flag(setting::kOttlaRebuildLostDirectories);
+        TRY_STATUS(check_not_left_out(image, config_.id, logs, is_given_up || rebuilds));
+        if (is_given_up) continue;
+        if (rebuilds) {
             TRY(std::string blocker, rebuild_blocker(image, config_.id, directory, logs));
             if (!blocker.empty()) return blocker;
             rebuilt.push_back(

@@ -24,4 +24,11 @@ Result<std::string> rebuild_blocker(const metadata::MetadataImage& image,
                                     const Uuid& directory,
                                     std::span<const TopicPartition> lost);
 
+/// Fails if the broker was left out of a restore, so that the backup still has the records of `lost`.
+/// `is_accepted`: the operator has chosen to rebuild them, which loses only those without another replica.
+Status check_not_left_out(const metadata::MetadataImage& image,
+                          BrokerId self,
+                          std::span<const TopicPartition> lost,
+                          bool is_accepted);
+
 }  // namespace ottla::node

@@ -363,9 +363,10 @@ bool PartitionManager::plan_log(const metadata::MetadataImage& image,
     if (auto kept_in = trash_.directory_of(files.key, partition.directory_of(facts_.id)))
         placement_.prefer(files.key, *std::move(kept_in));
     if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return true;
-    if (!files.found && !files.restores && role.undelete_epoch != kNoLeaderEpoch &&
-        !facts_.faults.planted("lead-without-kept-log") &&
-        metadata::must_withdraw({image, role.key.topic_id}, partition, facts_.id)) {
+    files.is_unverified =
+        !files.found && role.undelete_epoch != kNoLeaderEpoch &&
+        metadata::must_withdraw({image, role.key.topic_id}, partition, facts_.id);
+    if (files.is_unverified && !files.restores && !facts_.faults.planted("lead-without-kept-log")) {
         withdrawing_.insert(role.key);
         return false;
     }

@@ -7,6 +7,7 @@
 #include "config/node_facts.h"
 #include "node/partitions/tiered_topics.h"
 #include "ottla/fan_out.h"
+#include "storage/directory/kept_folder.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/producer_state.h"
 
@@ -91,6 +92,12 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
     if (work.is_blocked)
         co_return fail(ErrorCode::already_exists, "its folder still has another topic's log");
     if (work.kept && shard.partitions().config_of_opening(work.key) != nullptr) {
+        if (work.is_unverified) {
+            const auto content =
+                co_await storage::read_kept_log(shard.services().ports.files, *work.kept);
+            if (content && content->is_stub)
+                co_return fail(ErrorCode::not_found, "the trash has removed its local records");
+        }
         Result<storage::Log*> restored = co_await shard.store().restore_log(*work.kept, work.name);
         if (restored) work.kept.reset();
         // An empty log must not take the place of one that the ISR counts on.

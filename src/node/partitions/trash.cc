@@ -9,9 +9,11 @@
 #include "base/process_stats.h"
 #include "base/settings/balancer.h"
 #include "base/settings/logs.h"
+#include "base/settings/topic.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
 #include "config/node_facts.h"
+#include "contracts/remote_logs.h"
 #include "metadata/trash.h"
 #include "ottla/fan_out.h"
 #include "ottla/workers.h"
@@ -40,11 +42,19 @@ Uuid derived_id(const Uuid& id, std::string_view topic) {
     return make_uuid(hash, broker::mix(hash));
 }
 
+int64_t bounded(uint64_t bytes) {
+    return static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 4));
+}
+
+/// With less than this, writes are about to fail.
+int64_t critical_free_bytes(const Settings& settings, int64_t size) {
+    const int64_t reserve = std::min(settings.number(setting::kOttlaDiskReserveBytes), size);
+    return 3 * (reserve < 0 ? std::min<int64_t>(size / 8, 256LL << 20U) : reserve);
+}
+
 /// It leaves a margin above the health warning (health/node.cc).
 int64_t min_free_bytes(const Settings& settings, int64_t size) {
-    int64_t reserve = std::min(settings.number(setting::kOttlaDiskReserveBytes), size);
-    if (reserve < 0) reserve = std::min<int64_t>(size / 8, 256LL << 20U);
-    return std::max(size / 100 * 12, 3 * reserve);
+    return std::max(size / 100 * 12, critical_free_bytes(settings, size));
 }
 
 }  // namespace
@@ -193,7 +203,8 @@ Task<Status> Trash::read_details(Key key) {
          .last_epoch = log.epochs && !log.epochs->empty() ? log.epochs->back().epoch.value() : -1,
          .end_offset = log.end.value_or(kNoOffset).value(),
          .has_remote_part = log.tiered_start.has_value(),
-         .is_complete = log.end.has_value()}};
+         .is_complete = log.end.has_value() && !content->is_stub},
+        content->is_stub};
     co_return Status();
 }
 
@@ -308,6 +319,12 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     if (state != TrashState::purging && !gives_way) co_return Status();
     found->second.is_being_removed = true;
     const storage::KeptLog log = found->second.log;
+    if (state == TrashState::deleted) {
+        const Result<bool> stays = co_await drop_local_records(log);
+        found = entries_.find(key);
+        if (stays == true && found != entries_.end()) found->second = Entry{log, {}};
+        if (stays == true) co_return Status();
+    }
     const Status removed = co_await storage::remove_kept_log(services_.ports.files, log);
     found = entries_.find(key);
     if (removed && found != entries_.end() && found->second.is_being_removed) entries_.erase(found);
@@ -318,6 +335,25 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     co_return Status();
 }
 
+Task<Result<bool>> Trash::drop_local_records(storage::KeptLog log) {
+    FileSystem& files = services_.ports.files;
+    const PartitionKey key = key_of(log);
+    const ShardIndex owner = broker::owner_of(key, services_.node.shard_count);
+    broker::RemoteLogs* const remote = remote_logs_.at(owner.value());
+    if (remote == nullptr || topic_override(TrashEntry(*image_, log.topic_id).topic_config(),
+                                            topic_setting::kRemoteStorageEnable) != "true")
+        co_return false;
+    CO_TRY(const storage::KeptContent content, co_await storage::read_kept_log(files, log));
+    const storage::FoundLog& local = content.log;
+    if (!local.end || !local.epochs) co_return false;
+    auto find = [&](Runtime&) {
+        return remote->covered_end(key, local.log_start, *local.end, *local.epochs);
+    };
+    const Offset uploaded_end = co_await call_on(runtime_, owner, find);
+    co_return co_await storage::drop_local_records(files, log, directories_.at(log.log_dir),
+                                                   uploaded_end);
+}
+
 Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {
     auto each = [&](size_t i) { return remove(keys[i], needs_space); };
     (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, each);
@@ -326,9 +362,6 @@ Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {
 Task<int64_t> Trash::headroom(std::string log_dir) {
     const Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
     if (!space || space->size == 0) co_return INT64_MAX;
-    const auto bounded = [](uint64_t bytes) {
-        return static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 4));
-    };
     const Settings& settings = services_.metadata.settings();
     const int64_t left = bounded(space->free) - min_free_bytes(settings, bounded(space->size));
     if (image_->brokers.size() < 2 || settings.text(setting::kOttlaBalancerMode) != "full")
@@ -344,11 +377,30 @@ Task<int64_t> Trash::headroom(std::string log_dir) {
     co_return std::min(left, bounded(space->free) - (bounded(size) / 100 * percent));
 }
 
+Task<int64_t> Trash::min_useful_bytes(std::string log_dir) {
+    constexpr int64_t kMinBytes = 1 << 20U;
+    const Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
+    if (!space) co_return kMinBytes;
+    const int64_t size = bounded(space->size);
+    const bool is_critical =
+        bounded(space->free) < critical_free_bytes(services_.metadata.settings(), size);
+    co_return is_critical ? kMinBytes : std::max(kMinBytes, size / 1000);
+}
+
 Task<int64_t> Trash::make_space(std::string log_dir) {
+    /// For the folder and the small files of a log.
+    constexpr int64_t kBytesPerLog = 16 << 10U;
+    struct Candidate {
+        std::vector<Key> logs;
+        int64_t bytes = 0;
+    };
     const std::vector<Key> keys = co_await keys_of({});
     // What has left the trash anyway goes first.
     co_await remove_all(keys, /*needs_space=*/false);
-    std::map<std::tuple<WallTime, std::string, Uuid>, std::vector<Key>> oldest_first;
+    auto read = [this, &keys](size_t i) { return read_details(keys[i]); };
+    (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, read);
+    std::map<std::tuple<WallTime, std::string, Uuid>, Candidate> oldest_first;
+    int64_t remaining = 0;
     TimeSlice slice(runtime_);
     for (const Key& key : keys) {
         if (slice.is_over()) co_await slice.yield();
@@ -357,18 +409,31 @@ Task<int64_t> Trash::make_space(std::string log_dir) {
         if (key.second != log_dir || found == entries_.end() || held_.contains(id) ||
             state_of(found->second) != TrashState::deleted)
             continue;
-        if (const auto topic = TrashEntry(*image_, id).deleted())
-            oldest_first[{topic->deleted_at, topic->name, id}].push_back(key);
+        const std::optional<Details>& details = found->second.details;
+        const auto topic = TrashEntry(*image_, id).deleted();
+        if (!topic || (details && details->is_stub)) continue;
+        Candidate& candidate = oldest_first[{topic->deleted_at, topic->name, id}];
+        candidate.logs.push_back(key);
+        // One that cannot be read may have any size.
+        const int64_t bytes = details ? details->log.bytes + kBytesPerLog : INT32_MAX;
+        candidate.bytes += bytes;
+        remaining += bytes;
     }
-    for (auto& [topic, logs] : oldest_first) {
-        const int64_t left = co_await headroom(log_dir);
-        if (left >= 0 || background_.is_stopped()) co_return left;
-        log_.write(
-            LogLevel::warning,
-            fmt::format(
-                "trash: {} is short of space: removing {} log(s) of the deleted topic {} early",
-                log_dir, logs.size(), std::get<std::string>(topic)));
-        co_await remove_all(std::move(logs), /*needs_space=*/true);
+    const int64_t min_bytes = co_await min_useful_bytes(log_dir);
+    for (const bool takes_small : {false, true}) {
+        for (auto& [topic, candidate] : oldest_first) {
+            if (slice.is_over()) co_await slice.yield();
+            if ((candidate.bytes < min_bytes) != takes_small || remaining < min_bytes) continue;
+            const int64_t left = co_await headroom(log_dir);
+            if (left >= 0 || background_.is_stopped()) co_return left;
+            log_.write(
+                LogLevel::warning,
+                fmt::format(
+                    "trash: {} is short of space: removing {} log(s) of the deleted topic {} early",
+                    log_dir, candidate.logs.size(), std::get<std::string>(topic)));
+            remaining -= candidate.bytes;
+            co_await remove_all(std::move(candidate.logs), /*needs_space=*/true);
+        }
     }
     co_return co_await headroom(log_dir);
 }

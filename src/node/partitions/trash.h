@@ -5,6 +5,7 @@
 // Invariants:
 //   - An unexplained log is removed only after the metadata has recorded `topic purge` of its id.
 //   - A deleted topic's log is removed once the topic has left the trash, or for disk space.
+//   - For disk space, a tiered log loses only what is not in the remote store.
 //   - No log is removed while a partition claims it.
 #pragma once
 
@@ -21,12 +22,18 @@
 #include "ottla/metrics.h"
 #include "storage/directory/kept_log.h"
 
+namespace ottla::broker {
+class RemoteLogs;
+}  // namespace ottla::broker
+
 namespace ottla::node {
 
 class Trash {
 public:
     Trash(const broker::Services& services, Logger& log);
 
+    /// For each shard in order. Null without a store.
+    void add_shard(broker::RemoteLogs* remote_logs) { remote_logs_.push_back(remote_logs); }
     void found(const std::vector<storage::KeptLog>& logs,
                const std::vector<storage::ServedDirectory>& directories);
     /// After the partitions of `image` have made their claims, and before its file work starts.
@@ -60,6 +67,7 @@ private:
         std::string topic;
         WallTime since;
         ListedLog log;
+        bool is_stub = false;
     };
     struct Entry {
         storage::KeptLog log;
@@ -80,17 +88,22 @@ private:
 
     Task<> run();
     Task<Status> remove(Key key, bool needs_space);
+    /// Returns whether a stub of the log stays.
+    Task<Result<bool>> drop_local_records(storage::KeptLog log);
     Task<> remove_all(std::vector<Key> keys, bool needs_space);
     /// How much more may be written to a directory before the trash has to give way.
     Task<int64_t> headroom(std::string log_dir);
-    /// Removes deleted topics, oldest first, until there is headroom. Returns the headroom, which
-    /// is negative only if nothing more can be removed.
+    /// Removing fewer bytes would not relieve the disk.
+    Task<int64_t> min_useful_bytes(std::string log_dir);
+    /// Removes deleted topics, oldest first and small ones last, until there is headroom. Returns
+    /// the headroom, which is negative only if nothing more is worth removing.
     Task<int64_t> make_space(std::string log_dir);
 
     const broker::Services& services_;
     Runtime& runtime_;
     Logger& log_;
     Gauge& size_;
+    std::vector<broker::RemoteLogs*> remote_logs_;
     metadata::ImagePtr image_;
     /// By path.
     std::map<std::string, Uuid> directories_;

@@ -42,6 +42,7 @@ Task<Status> QuorumMember::open(controller::ControllerOptions options, Observer&
     observer_ = &observer;
     options.events = &events_;
     options.metrics = &metrics_;
+    options.compares_clocks = true;
     options.raft.witness = config_.witness;
     options.raft.link = &link_;
     options.raft.log = &lifecycle_.log();
@@ -108,10 +109,20 @@ std::string QuorumMember::missing_controllers() const {
     for (const Endpoint& one : setup_.others) names.push_back(to_string(one));
     if (names.empty()) return {};
     const bool joins = setup_.beginning == raft::Beginning::joins;
-    return fmt::format("{} {}",
+    std::string_view hint;
+    if (quorum_->awaits_restored_quorum()) {
+        hint = setup_.static_voters.voters.empty()
+                   ? ". This node was restored, and joins only controllers of the same restore. "
+                     "If none was restored with --standalone, empty the log directories of one, "
+                     "and restore it again with that option"
+                   : ". This node was restored, and joins only controllers of the same restore. "
+                     "If the others have kept their data, empty this node's log directories, and "
+                     "start it without a restore";
+    }
+    return fmt::format("{} {}{}",
                        joins ? "the controllers of this cluster:"
                              : "a majority of the controllers, which are this node and",
-                       fmt::join(names, ", "));
+                       fmt::join(names, ", "), hint);
 }
 
 Task<Result<Buffer>> QuorumMember::answer_here(controller::ControllerAsk request) {

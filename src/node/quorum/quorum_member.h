@@ -55,6 +55,7 @@ public:
     [[nodiscard]] const QuorumSetup& setup() const { return setup_; }
     [[nodiscard]] const broker::PeerListeners& peer_listeners() const { return peer_listeners_; }
     [[nodiscard]] peers::ControllerChannel& channel() { return channel_; }
+    [[nodiscard]] raft::QuorumLink& link() { return link_; }
     /// The active controller, unless it has fallen silent.
     [[nodiscard]] BrokerId heard_controller() const;
     [[nodiscard]] broker::NodeReport report() const;

@@ -64,6 +64,12 @@ Task<Status> RecoveryReview::open(std::string folder) {
         if (unreviewed && config_.is_broker) unreviewed_.push_back(path);
     }
     CO_TRY(may_rebuild_, co_await has_marker(files, folder_, raft::kRebuildMarker));
+    CO_TRY(is_restored_, co_await has_marker(files, folder_, raft::kRestoredMarker));
+    // Only a later recovery reads it, so it is not synced, and the next start repairs it.
+    const std::string cluster_id = co_await raft::read_cluster_id(files, folder_);
+    if (cluster_id != config_.cluster_id)
+        (void)co_await files.put(storage::join_path(folder_, raft::kClusterIdFile),
+                                 Buffer::copy_of(config_.cluster_id + '\n'));
     co_return Status();
 }
 
@@ -152,6 +158,7 @@ Task<> RecoveryReview::finish() {
     for (const std::string& folder : unreviewed_)
         co_await remove_marker(files, folder, raft::kUnreviewedMarker);
     if (may_rebuild_) co_await remove_marker(files, folder_, raft::kRebuildMarker);
+    if (is_restored_) co_await remove_marker(files, folder_, raft::kRestoredMarker);
 }
 
 }  // namespace ottla::node

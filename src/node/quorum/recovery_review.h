@@ -45,6 +45,7 @@ private:
     bool has_replaced_ = false;
     bool has_diverged_ = false;
     bool may_rebuild_ = false;
+    bool is_restored_ = false;
 };
 
 }  // namespace ottla::node

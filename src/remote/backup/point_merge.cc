@@ -94,8 +94,7 @@ std::optional<BackupLoss> merge_reports(RestorePoint& point,
             const PartitionBackupPtr before = point.find(id);
             if (before && !supersedes(*next, *before, is_leader)) continue;
             point.partitions[id] = next;
-            if (!before || before->generation != next->generation ||
-                before->history_start == next->history_start ||
+            if (!before || before->history_start == next->history_start ||
                 (loss && loss->written >= before->written))
                 continue;
             loss = {fmt::format("{}-{} no longer has all the records below offset {}", topic->name,

@@ -2,6 +2,7 @@
 // RollCall: finds out through the store whether another process runs as this broker, as on a copy of
 // its disks. Each process has one empty object, and renames it in every round in which it sees another's.
 // An object that keeps its name is a dead process's. No clocks are compared.
+// A restore finds out whether a broker runs in the same way: it puts a mark, its call, beside the broker's.
 //
 // Invariants: a process deletes nothing until it is alone. Of two that run, the later one never writes again.
 // pure
@@ -28,10 +29,16 @@ struct ProcessMark {
     uint64_t interval_ms = 0;
     uint64_t beat = 0;
 
+    /// It is later than every process, so it holds up no write.
+    static ProcessMark call(uint64_t caller) { return {.order = kGaveWay, .process = caller}; }
+    [[nodiscard]] bool is_call() const { return *this == call(process); }
     [[nodiscard]] std::string name() const;
     static std::optional<ProcessMark> parse(std::string_view name);
     bool operator==(const ProcessMark&) const = default;
 };
+
+/// With the caller's number, the response of a process that takes no part in the roll call.
+inline constexpr std::string_view kCallResponsePrefix = "running-";
 
 class RollCall {
 public:

@@ -16,6 +16,8 @@
 namespace ottla::storage {
 namespace {
 
+constexpr uint64_t kMaxManifestBytes = 16ULL << 20U;
+
 std::string manifest_name(KeepReason reason) {
     return fmt::format("{}{}", kCataloguePrefix,
                        reason == KeepReason::deleted ? "deleted" : "unexplained");
@@ -25,9 +27,8 @@ std::string manifest_name(KeepReason reason) {
 Task<Result<std::optional<CatalogueEntry>>> read_manifest(FileSystem& files,
                                                           std::string folder,
                                                           KeepReason reason) {
-    constexpr uint64_t kMaxBytes = 16ULL << 20U;
     const auto bytes =
-        co_await read_file(files, join_path(folder, manifest_name(reason)), kMaxBytes);
+        co_await read_file(files, join_path(folder, manifest_name(reason)), kMaxManifestBytes);
     if (!bytes && bytes.error().code == ErrorCode::not_found) co_return std::nullopt;
     if (!bytes) co_return std::unexpected(bytes.error());
     auto parsed = parse_catalogue(*bytes);
@@ -149,6 +150,7 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     log.name.topic = entry->name.topic;
     log.log_start = entry->log_start;
     log.tiered_start = entry->tiered_start;
+    content.is_stub = entry->tiered_start && !first_base;
     const bool lacks_segments = first_base.value_or(entry->recovery_point) > entry->log_start;
     if (lacks_segments || !entry->epochs_known) co_return content;
     log.recovery_point = entry->recovery_point;
@@ -194,6 +196,50 @@ Task<Status> remove_manifest(FileSystem& files, std::string folder, KeepReason r
 Task<Status> remove_kept_log(FileSystem& files, KeptLog kept) {
     CO_TRY_STATUS(co_await remove_manifest(files, kept_path(kept), kept.reason));
     co_return co_await remove_log_directory(files, kept_path(kept));
+}
+
+Task<Result<bool>> drop_local_records(FileSystem& files,
+                                      KeptLog kept,
+                                      Uuid directory_id,
+                                      Offset uploaded_end) {
+    const std::string path = kept_path(kept);
+    CO_TRY(auto entry, co_await read_manifest(files, path, kept.reason));
+    if (!entry || !entry->epochs_known) co_return false;
+    CO_TRY(const auto names, co_await files.list(path));
+    Offset end = entry->log_start;
+    for (const DirectoryEntry& file : names) {
+        const std::optional<Offset> base = parse_offset_file(file.name, kLogSuffix);
+        if (base && *base <= uploaded_end) end = std::max(end, *base);
+    }
+    if (end <= entry->tiered_start.value_or(entry->log_start)) co_return false;
+    // Below the local start, a load takes the epochs from their file.
+    const std::string epochs_path = join_path(path, kLeaderEpochFile);
+    LeaderEpochs epochs;
+    if (entry->tiered_start) {
+        CO_TRY(const Buffer text, co_await read_file(files, epochs_path, kMaxManifestBytes));
+        CO_TRY(epochs, LeaderEpochs::parse(text.text()));
+        epochs.truncate_end(entry->log_start);
+    }
+    for (const EpochStart& one : entry->epochs) {
+        if (one.start < end && (!epochs.latest() || one.epoch > epochs.latest()->epoch))
+            epochs.assign(one.epoch, one.start);
+    }
+    entry->epochs = epochs.entries();
+    entry->tiered_start = entry->tiered_start.value_or(entry->log_start);
+    entry->log_start = entry->recovery_point = entry->high_watermark = end;
+    entry->log_end = end;
+    CO_TRY_STATUS(co_await remove_manifest(files, path, kept.reason));
+    for (const DirectoryEntry& file : names) {
+        if (file.name != kPartitionMetadataFile &&
+            file.name != offset_file_name(end, kSnapshotSuffix))
+            CO_TRY_STATUS(co_await remove_file(files, join_path(path, file.name)));
+    }
+    CO_TRY_STATUS(co_await replace_file(files, epochs_path, Buffer::copy_of(epochs.checkpoint())));
+    CatalogueWriter writer(directory_id, 0);
+    writer.add(*entry);
+    CO_TRY_STATUS(
+        co_await replace_file(files, join_path(path, manifest_name(kept.reason)), writer.finish()));
+    co_return true;
 }
 
 }  // namespace ottla::storage

@@ -38,6 +38,8 @@ struct KeptContent {
     FoundLog log;
     uint64_t bytes = 0;
     WallTime since = kNoTimestamp;
+    /// Only its remote part is left (drop_local_records).
+    bool is_stub = false;
 };
 /// not_found if the folder is gone, or its removal has begun.
 Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept);
@@ -45,5 +47,11 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept);
 Task<Status> rename_restored(LogInstance& log, KeepReason reason);
 Task<Status> remove_manifest(FileSystem& files, std::string folder, KeepReason reason);
 Task<Status> remove_kept_log(FileSystem& files, KeptLog kept);
+/// Removes all segments of a tiered log, but leaves what continues its remote part, up to a segment
+/// boundary at or below `uploaded_end`. False: it has no such part, and is unchanged.
+Task<Result<bool>> drop_local_records(FileSystem& files,
+                                      KeptLog kept,
+                                      Uuid directory_id,
+                                      Offset uploaded_end);
 
 }  // namespace ottla::storage

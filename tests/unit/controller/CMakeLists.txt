@@ -7,5 +7,5 @@ ottla_tests(controller_scenario_test.cc)
 set_source_files_properties(controller_scenario_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
     COMPILE_DEFINITIONS OTTLA_CONTROLLER_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/unit/scenarios/controller")
 ottla_tests(balancer_test.cc)
-ottla_tests(placement_test.cc)
+ottla_tests(clocks_test.cc placement_test.cc)
 ottla_tests(trash_test.cc)

@@ -3,9 +3,11 @@
 
 #include "metadata/delta.h"
 #include "records/control.h"
+#include "remote/backup/backup_revisions.h"
 #include "remote/backup/log_copy.h"
 #include "remote/backup/point_history.h"
 #include "remote/backup/point_merge.h"
+#include "remote/backup/restore_progress.h"
 #include "remote/backup/roll_call.h"
 #include "remote/backup/saved_metadata.h"
 
@@ -196,21 +198,28 @@ TEST_F(RollCallTest, SilenceCountsOnlyWhileItsOwnMarkIsStored) {
     EXPECT_EQ(clone.standing(), waiting);
 }
 
-TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {
-    const PartitionId id{Uuid{{1}}, PartitionIndex{0}};
+/// Broker 1 leads in epoch 5.
+metadata::MetadataImage image_with(const PartitionId& id) {
     const metadata::MetadataImage empty;
     metadata::MetadataDelta delta(empty);
-    ASSERT_TRUE(delta.replay(protocol::TopicRecord{"t", id.first}));
-    ASSERT_TRUE(delta.replay(protocol::PartitionRecord{.partition_id = 0,
+    EXPECT_TRUE(delta.replay(protocol::TopicRecord{"t", id.first}));
+    EXPECT_TRUE(delta.replay(protocol::PartitionRecord{.partition_id = 0,
                                                        .topic_id = id.first,
                                                        .replicas = {1, 2},
                                                        .isr = {1},
                                                        .leader = 1,
                                                        .leader_epoch = 5}));
+    return delta.after();
+}
+
+TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {
+    const PartitionId id{Uuid{{1}}, PartitionIndex{0}};
+    uint32_t generation = 0;
     RestorePoint point;
     int64_t revision = 0;
     const auto merge = [&](int32_t broker, int32_t epoch, int64_t end, int64_t history) {
         const PartitionBackup backup{.kind = PartitionBackup::Kind::batches,
+                                     .generation = generation,
                                      .leader_epoch = LeaderEpoch{epoch},
                                      .revision = ++revision,
                                      .history_start = WallTime{history},
@@ -218,7 +227,7 @@ TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {
         const BackupReport report{
             .broker = BrokerId{broker},
             .partitions = {{id, std::make_shared<const PartitionBackup>(backup)}}};
-        const auto loss = merge_reports(point, delta.after(),
+        const auto loss = merge_reports(point, image_with(id),
                                         {{0, decode_report(encode_report(report)).value()}});
         return std::pair(point.find(id)->end.value(), loss.has_value());
     };
@@ -227,7 +236,63 @@ TEST(PointMerge, OnlyTheLeaderMovesAnEndBackAndThatIsALoss) {
     EXPECT_EQ(merge(2, 4, 50, 7), std::pair(100L, false)) << "a deposed leader";
     EXPECT_EQ(merge(1, 5, 90, 7), std::pair(90L, true));
     EXPECT_EQ(merge(2, 4, 200, 0), std::pair(90L, false)) << "a late report of the lost history";
-    EXPECT_TRUE(find_lost_metadata(empty, point, {}));
+    generation = 1;
+    EXPECT_EQ(merge(1, 5, 90, 7), std::pair(90L, false)) << "the first copy after a restore";
+    generation = 2;
+    EXPECT_EQ(merge(1, 5, 0, 8), std::pair(0L, true)) << "the leader was not restored";
+    EXPECT_TRUE(find_lost_metadata({}, point, {}));
+}
+
+TEST(BackupRevisions, TheLastBackupReachesAPointWhateverReportsOvertakeIt) {
+    const PartitionId id{Uuid{{1}}, PartitionIndex{0}};
+    const auto of_old_leader = [](int64_t revision, int64_t end) {
+        return std::make_shared<const PartitionBackup>(PartitionBackup{
+            .leader_epoch = LeaderEpoch{4}, .writer = 2, .revision = revision, .end = Offset{end}});
+    };
+    RestorePoint point{.partitions = {{id, of_old_leader(9, 34)}}};
+    const auto merge = [&](int32_t broker, const PartitionBackupPtr& backup) {
+        (void)merge_reports(point, image_with(id),
+                            {{0, {.broker = BrokerId{broker}, .partitions = {{id, backup}}}}});
+        return point.find(id)->end.value();
+    };
+    BackupRevisions leader;
+    const auto round = [&](int64_t end) {
+        leader.follow(point.find(id), point.find(id)->writer == 1);
+        leader.add({.leader_epoch = LeaderEpoch{5}, .writer = 1, .end = Offset{end}});
+        return leader.latest_pointer();
+    };
+    round(40);
+    const PartitionBackupPtr slow = round(44);
+    EXPECT_EQ(merge(2, of_old_leader(10, 36)), 36);
+    const PartitionBackupPtr last = round(46);
+    EXPECT_EQ(merge(1, slow), 44);
+    EXPECT_EQ(merge(1, last), 46);
+    EXPECT_FALSE(leader.follow(point.find(id), true));
+
+    leader = {};
+    const PartitionBackupPtr forgotten = round(48);
+    leader = {};
+    round(50);
+    EXPECT_EQ(merge(1, forgotten), 48);
+    EXPECT_TRUE(leader.follow(point.find(id), true)) << "its revision is taken";
+    EXPECT_EQ(merge(1, round(50)), 50);
+}
+
+TEST(RestoreProgress, IsProvisionalUntilItIsForcedOrHasMostBrokers) {
+    const StoreOwner restore{1, Uuid{{1}}};
+    std::vector<ObjectInfo> marks;
+    const auto after = [&](const StoreOwner& owner, RestoreMark mark, int32_t number) {
+        marks.push_back({restore_mark_key(owner, mark, number), 0, {}});
+        return is_provisional(restore, marks);
+    };
+    EXPECT_FALSE(is_provisional(restore, marks)) << "that of an older version";
+    EXPECT_TRUE(after(restore, RestoreMark::brokers, 4));
+    EXPECT_TRUE(after(restore, RestoreMark::restored, 1));
+    EXPECT_TRUE(after(restore, RestoreMark::restored, 2));
+    EXPECT_TRUE(after({1, Uuid{{2}}}, RestoreMark::restored, 3));
+    EXPECT_FALSE(after(restore, RestoreMark::restored, 3));
+    marks.pop_back();
+    EXPECT_FALSE(after(restore, RestoreMark::forced, 1));
 }
 
 TEST(SavedRetention, IsThatOfTheBrokerWhichKeepsMore) {
