@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cstdlib>
 #include <iterator>
+#include <string>
 
+#include "base/numbers.h"
 #include "ottla/check.h"
 
 namespace ottla::controller {
@@ -20,6 +22,11 @@ void Clocks::heard(BrokerId voter, std::optional<WallTime> time, Instant when) {
     std::erase_if(samples_,
                   [when](const auto& one) { return when - one.second.when > kMaxSampleAge; });
     samples_[voter] = {time, when};
+}
+
+void Clocks::told(ClockReading reading, Instant when) {
+    heard(reading.node, reading.time, when);
+    samples_[reading.node].is_voter = false;
 }
 
 std::multimap<WallTime, BrokerId> Clocks::readings(BrokerId self, WallTime own, Instant now) const {
@@ -39,8 +46,9 @@ ClusterTime Clocks::judge(WallTime own, Instant now, size_t needed) const {
         return std::abs(time.value() - own.value()) < kToleranceMs ? own : time;
     };
     ClusterTime time{own, unless_near(std::next(all.begin(), std::ssize(all) / 2)->first), {}};
-    const auto heard = std::ranges::count_if(
-        samples_, [now](const auto& one) { return now - one.second.when <= kMaxSampleAge; });
+    const auto heard = std::ranges::count_if(samples_, [now](const auto& one) {
+        return one.second.is_voter && now - one.second.when <= kMaxSampleAge;
+    });
     if (static_cast<size_t>(heard) >= needed) time.earliest = unless_near(all.begin()->first);
     CHECK(time.earliest <= std::min(own, time.agreed), "no clock is before the earliest");
     return time;
@@ -57,9 +65,10 @@ ClockSkew Clocks::worst_skew(BrokerId self, WallTime own, Instant now) const {
     return worst;
 }
 
-protocol::DescribeQuorumRequest clock_request() {
+protocol::DescribeQuorumRequest clock_request(std::optional<ClockReading> own) {
     protocol::DescribeQuorumRequest request;
     request.topics.push_back({kClockTopic, {{0}}});
+    if (own) request.topics.push_back({std::to_string(own->time.value()), {{own->node.value()}}});
     return request;
 }
 
@@ -69,8 +78,18 @@ bool is_clock_request(const ControllerAsk& request) {
         return false;
     const auto decoded =
         protocol::decode<protocol::DescribeQuorumRequest>(request.body, request.version);
-    return decoded && decoded->topics.size() == 1 &&
-           decoded->topics.front().topic_name == kClockTopic;
+    return decoded && !decoded->topics.empty() && decoded->topics.front().topic_name == kClockTopic;
+}
+
+std::optional<ClockReading> reading_in(const ControllerAsk& request) {
+    const auto decoded =
+        protocol::decode<protocol::DescribeQuorumRequest>(request.body, request.version);
+    if (!decoded || decoded->topics.size() != 2 || decoded->topics.back().partitions.size() != 1)
+        return std::nullopt;
+    const auto ms = whole_number<int64_t>(decoded->topics.back().topic_name);
+    if (!ms || *ms < 0 || *ms > kMaxClockMs) return std::nullopt;
+    return ClockReading{BrokerId{decoded->topics.back().partitions.front().partition_index},
+                        WallTime{*ms}};
 }
 
 protocol::DescribeQuorumResponse clock_response(const ClusterTime& time) {

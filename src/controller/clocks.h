@@ -3,7 +3,8 @@
 // such as the trash and restore points, goes by the result.
 //
 // A node requests a controller's clock by a DescribeQuorum of a topic that does not exist. Kafka and
-// older versions respond with an error, and so agree with every clock.
+// older versions respond with an error, and so agree with every clock. A node that is no voter puts its
+// own clock into the request, since nobody asks it.
 //
 // Invariant: nothing expires before a majority of the voters was heard, or while one of the clocks
 // says that it is not due.
@@ -29,6 +30,11 @@ struct ClusterTime {
     std::optional<WallTime> earliest;
 };
 
+struct ClockReading {
+    BrokerId node = kNoBroker;
+    WallTime time;
+};
+
 struct ClockSkew {
     BrokerId node = kNoBroker;
     /// Positive if its clock is ahead of the others.
@@ -43,6 +49,9 @@ public:
 
     /// Another voter has responded, with the time at `when` unless it is too old to tell.
     void heard(BrokerId voter, std::optional<WallTime> time, Instant when);
+    /// A node that is no voter has sent its clock. It counts for no majority.
+    void told(ClockReading reading, Instant when);
+    [[nodiscard]] bool empty() const { return samples_.empty(); }
     /// `needed`: how many other voters make a majority with this node.
     [[nodiscard]] ClusterTime judge(WallTime own, Instant now, size_t needed) const;
     /// The clock that is furthest from the others, if that is beyond the tolerance.
@@ -52,6 +61,7 @@ private:
     struct Sample {
         std::optional<WallTime> time;
         Instant when;
+        bool is_voter = true;
     };
 
     /// What each clock shows now.
@@ -62,8 +72,10 @@ private:
     std::map<BrokerId, Sample> samples_;
 };
 
-protocol::DescribeQuorumRequest clock_request();
+protocol::DescribeQuorumRequest clock_request(std::optional<ClockReading> own = std::nullopt);
 bool is_clock_request(const ControllerAsk& request);
+/// The sender's clock in such a request.
+std::optional<ClockReading> reading_in(const ControllerAsk& request);
 protocol::DescribeQuorumResponse clock_response(const ClusterTime& time);
 /// Nothing from a node that does not know the request.
 std::optional<ClusterTime> read_clock_response(const protocol::DescribeQuorumResponse& response);

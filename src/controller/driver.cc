@@ -378,6 +378,20 @@ Result<Buffer> ControllerDriver::describe_quorum(const ControllerAsk& ask) const
     return protocol::encode(ask.version, response).flatten();
 }
 
+/// Anybody may read the clock, but only a registered broker can hold up the trash with its own.
+Buffer ControllerDriver::exchange_clocks(const ControllerAsk& request) {
+    const std::optional<ClockReading> reading = reading_in(request);
+    if (reading && published_->broker(reading->node) != nullptr &&
+        raft().voters().find(reading->node) == nullptr) {
+        access_.follow(is_active() ? controller_.image() : *published_);
+        const std::string principal = request.asker.principal_type + ':' + request.asker.principal;
+        if (access_.allow({principal, request.asker.host}, security::Operation::cluster_action,
+                          security::ResourceType::cluster, security::kCluster))
+            clocks().told(*reading, ports_.runtime.now());
+    }
+    return protocol::encode(request.version, clock_response(cluster_time())).flatten();
+}
+
 /// From static voters to dynamic ones: control records of the quorum say so, and none of the metadata.
 Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(ControllerAsk ask) {
     using protocol::UpdateFeaturesRequest;
@@ -406,8 +420,7 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
 }
 
 Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
-    if (is_clock_request(ask))
-        co_return protocol::encode(ask.version, clock_response(cluster_time())).flatten();
+    if (is_clock_request(ask)) co_return exchange_clocks(ask);
     if (!is_active() && note_heartbeat(ask)) co_return standby_response(ask.version);
     CO_TRY_STATUS(require_active());
     access_.follow(controller_.image());

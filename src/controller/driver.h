@@ -189,6 +189,7 @@ private:
     bool note_heartbeat(const ControllerAsk& ask);
     Status add_first_users(std::vector<protocol::MetadataRecord>& records);
     [[nodiscard]] Result<Buffer> describe_quorum(const ControllerAsk& ask) const;
+    Buffer exchange_clocks(const ControllerAsk& request);
     /// The refusal, if an update of features wants more than the quorum can.
     Task<Result<std::optional<Buffer>>> raise_kraft_version(ControllerAsk ask);
     Uuid next_id();

@@ -80,6 +80,7 @@ Proposer::Proposer(Runtime& runtime,
       log_(options.log),
       quotas_(quota_windows(settings)),
       compares_clocks_(compares_clocks),
+      started_(runtime.now()),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
     if (options.faults.small_metadata_batches)
@@ -93,7 +94,12 @@ Status Proposer::check_leader(LeaderEpoch epoch) const {
 
 ClusterTime Proposer::cluster_time() const {
     const raft::Raft& raft = raft_.raft();
-    const size_t needed = (raft.voters().voters.size() / 2) + (raft.is_voter() ? 0 : 1);
+    size_t needed = (raft.voters().voters.size() / 2) + (raft.is_voter() ? 0 : 1);
+    // A sole voter that has just started waits for a broker's clock. An older version sends none.
+    const auto is_other = [&raft](const auto& broker) { return broker.first != raft.self().id; };
+    if (needed == 0 && clocks_.empty() && runtime_.now() < started_ + Clocks::kMaxSampleAge &&
+        std::ranges::any_of(controller_.image().brokers, is_other))
+        needed = 1;
     return clocks_.judge(runtime_.wall_time(), runtime_.now(), compares_clocks_ ? needed : 0);
 }
 

@@ -90,6 +90,7 @@ private:
     MutationQuotas quotas_;
     Clocks clocks_;
     const bool compares_clocks_;
+    const Instant started_;
     raft::BatchLimits limits_;
     /// A decision with more records is encoded, replayed and freed by a worker.
     size_t max_inline_records_ = 256;

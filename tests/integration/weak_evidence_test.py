@@ -23,6 +23,7 @@ from tiered import (
     points,
     produce,
     three_nodes,
+    wait_until_remote,
 )
 from trash_test import LINES, delete, folders, trash, warnings
 
@@ -94,6 +95,21 @@ class Clocks(unittest.TestCase):
         self.assertTrue(consume(cluster, "orders") == LINES)
         cli(cluster, "config", "alter", "brokers", "--set", "ottla.trash.retention.ms=1")
         wait_until(lambda: not trash(cluster, "topic"))
+
+    def test_a_sole_controller_goes_by_the_clock_of_its_broker(self):
+        cluster = LocalCluster(1)
+        controller = cluster.nodes[0]
+        controller.overrides += ["default.replication.factor=1", "min.insync.replicas=1"]
+        clock = self.with_clock(controller)
+        self.enterContext(cluster)
+        cluster.join()
+        create(cluster, "orders", [])
+        delete(cluster)
+        controller.stop()
+        clock.set(TWO_DAYS)
+        controller.start()
+        wait_until(lambda: "node 1: the clock of node 1" in warnings(cluster, check=False))
+        cli(cluster, "topic", "undelete", "orders")
 
 
 class DiskPressure(unittest.TestCase):
@@ -189,6 +205,23 @@ class Recovery(unittest.TestCase):
             node.restart("kill")
             self.assertTrue(consume(node, "orders") == LINES * 2)
             self.assertEqual([row["topic"] for row in ask(node, "topic", "list")], ["orders"])
+
+    def test_and_its_remote_records(self):
+        store = self.enterContext(tempfile.TemporaryDirectory())
+        node = self.enterContext(Broker(f"ottla.remote.storage={store}", *FAST))
+        create(node, "orders")
+        produce(node, "orders", LINES)
+        wait_until_remote(node, "orders")
+        node.stop()
+        shutil.rmtree(pathlib.Path(node.data, FOLDER))
+        self.assertEqual(recover(node, "--accept-loss", "--execute").returncode, 0)
+        node.start()
+        wait_until(lambda: "ottla topic undelete __remote_log_metadata" in warnings(node, check=False))
+        cli(node, "topic", "undelete", "orders", "--config", "local.retention.ms=1")
+        cli(node, "topic", "undelete", "__remote_log_metadata")
+        produce(node, "orders", LINES)
+        wait_until_remote(node, "orders")
+        self.assertTrue(consume(node, "orders") == LINES * 2)
 
 
 if __name__ == "__main__":

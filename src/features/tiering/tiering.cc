@@ -9,6 +9,7 @@
 
 #include "base/interval.h"
 #include "base/settings/remote_storage.h"
+#include "config/log_dirs.h"
 #include "config/node_facts.h"
 #include "features/tiering/read/pending_reads.h"
 #include "features/tiering/read/replica_starter.h"
@@ -101,13 +102,30 @@ private:
         context_.store.close();
         co_return Status();
     }
+    /// Not beside logs that lost metadata has left: they list the segments, and their id owns the store.
+    Task<Status> create_metadata_topic() {
+        const std::string topic(remote::kMetadataTopic);
+        if (services_.metadata.image().topic(topic)) co_return Status();
+        const auto is_its_log = [&topic](const DirectoryEntry& entry) {
+            return entry.name.starts_with(topic + '-') && !entry.name.ends_with("-delete");
+        };
+        const std::vector<std::string> paths = broker::configured_log_dirs(services_.node.settings);
+        for (const std::string& path : paths) {
+            const auto entries = co_await services_.ports.files.list(path);
+            if (services_.metadata.image().topic(topic)) co_return Status();
+            if (entries && std::ranges::any_of(*entries, is_its_log))
+                co_return fail(ErrorCode::invalid_config,
+                               "the metadata has lost " + topic + ": run `ottla topic undelete " +
+                                   topic + "` to read the remote segments again");
+        }
+        services_.topic_creator.create(topic, "for tiered storage");
+        co_return Status();
+    }
     /// So that a wrong setting shows in the node's health before any topic is tiered.
     Task<> probe_store() {
         while (!background_.is_stopped()) {
-            if (!services_.metadata.image().topic(remote::kMetadataTopic))
-                services_.topic_creator.create(std::string(remote::kMetadataTopic),
-                                               "for tiered storage");
-            const Status usable = co_await context_.guard->probe();
+            Status usable = co_await create_metadata_topic();
+            if (usable) usable = co_await context_.guard->probe();
             status_.report(Operation::access, {}, usable);
             (void)co_await background_.sleep_for(std::chrono::seconds(1));
         }

@@ -174,12 +174,14 @@ Status QuorumRecovery::check_cluster_id() {
                                     "other copies. Copy that file with it",
                                     one.path));
         }
-        if (one.cluster_id.empty()) continue;
-        if (cluster_id_.empty()) cluster_id_ = one.cluster_id;
-        if (cluster_id_ == one.cluster_id) continue;
-        return fail(ErrorCode::inconsistent_cluster_id,
-                    fmt::format("{} belongs to cluster {}, not to {}", one.path,
-                                printable(one.cluster_id), printable(cluster_id_)));
+        // A folder may have been put beside the meta.properties of another cluster.
+        for (const std::string& id : {one.owner ? one.owner->cluster_id : "", one.cluster_id}) {
+            if (cluster_id_.empty()) cluster_id_ = id;
+            if (id.empty() || id == cluster_id_) continue;
+            return fail(ErrorCode::inconsistent_cluster_id,
+                        fmt::format("{} belongs to cluster {}, not to {}", one.path, printable(id),
+                                    printable(cluster_id_)));
+        }
     }
     if (!cluster_id_.empty()) return {};
     return fail(ErrorCode::invalid_config,

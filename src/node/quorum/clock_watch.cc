@@ -30,7 +30,7 @@ ClockWatch::ClockWatch(Lifecycle& lifecycle, QuorumMember& quorum, Event& applie
       applied_(applied),
       skew_(metrics.gauge("ottla_clock_skew_seconds",
                           "How far the clock of ottla_clock_skew_node is ahead of the others, "
-                          "among this node and the controllers; 0 below 10 s.")),
+                          "as far as this node knows them; 0 below 10 s.")),
       skewed_node_(metrics.gauge("ottla_clock_skew_node",
                                  "The node whose clock differs most from the others, or -1.")) {
     skewed_node_.set(kNoBroker.value());
@@ -49,7 +49,9 @@ Task<> ClockWatch::run() {
     const Gate::Pass pass = lifecycle_.background().enter();
     while (pass && !lifecycle_.is_stopping()) {
         const std::vector<BrokerId> voters = other_voters();
-        if (voters.empty() && skew_.value() == 0) {
+        const BrokerId self = quorum_.driver().raft().self().id;
+        const size_t own = quorum_.image()->broker(self) == nullptr ? 0 : 1;
+        if (voters.empty() && quorum_.image()->brokers.size() == own && skew_.value() == 0) {
             (void)co_await applied_.wait();
             continue;
         }
@@ -69,17 +71,19 @@ Task<Status> ClockWatch::request_clock(BrokerId voter) {
     Runtime& runtime = lifecycle_.runtime();
     const Instant sent = runtime.now();
     // Kafka would only log the request.
-    const metadata::ImagePtr image = quorum_.image();
-    const auto* const registration = image->controllers.find(voter);
+    const auto* const registration = quorum_.image()->controllers.find(voter);
     if (registration != nullptr && !(*registration)->features.contains(metadata::kOttlaVersion)) {
         quorum_.driver().clocks().heard(voter, std::nullopt, sent);
         co_return Status();
     }
     const std::optional<Endpoint> endpoint = quorum_.driver().endpoint_of(voter);
     if (!endpoint) co_return Status();
+    std::optional<controller::ClockReading> own;
+    if (const raft::Raft& raft = quorum_.driver().raft(); !raft.is_voter())
+        own = {raft.self().id, runtime.wall_time()};
     auto sending = quorum_.link().ask(
         *endpoint, protocol::ApiKey::describe_quorum, kVersion,
-        protocol::encode(kVersion, controller::clock_request()).flatten(), sent + kClockTimeout);
+        protocol::encode(kVersion, controller::clock_request(own)).flatten(), sent + kClockTimeout);
     Result<Buffer> body = co_await std::move(sending);
     const auto response =
         controller::read_answer<protocol::DescribeQuorumRequest>(std::move(body), kVersion);

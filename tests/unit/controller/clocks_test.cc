@@ -30,6 +30,11 @@ TEST(Clocks, NothingExpiresWithoutRecentWordOfAMajority) {
     Clocks clocks;
     EXPECT_EQ(clocks.judge(kTrue, Instant(), 0).earliest, kTrue);
     EXPECT_EQ(clocks.judge(kTrue, Instant(), 1).earliest, std::nullopt);
+    const auto sent = reading_in(make_ask(clock_request(ClockReading{BrokerId{7}, kTrue}), {}));
+    ASSERT_TRUE(sent);
+    clocks.told(*sent, Instant());
+    EXPECT_EQ(clocks.judge(kAhead, Instant(), 0).earliest, kTrue);
+    EXPECT_EQ(clocks.judge(kAhead, Instant(), 1).earliest, std::nullopt) << "it is no voter";
     clocks.heard(BrokerId{2}, kTrue, Instant());
     const WallTime later{kTrue.value() + 25'000};
     EXPECT_EQ(clocks.judge(later, Instant() + seconds(20), 1).earliest, later);
