@@ -71,6 +71,8 @@ void visit_login(auto& member, auto& login) {
     member("password", login.connection.sasl.password);
     member("is_token", login.connection.sasl.by_token);
     member("registry_user", login.registry_user);
+    member("registry_token", login.registry_token);
+    member("registry_url", login.registry_url);
 }
 
 void visit_tls(auto& member, auto& tls) {
@@ -137,6 +139,11 @@ Result<std::string> MirrorLogin::encode() const {
     writer.out.open('{');
     visit_login(writer, *this);
     if (connection.tls) visit_tls(writer, *connection.tls);
+    if (registry_tls) {
+        writer.out.key("registry_tls").open('{');
+        visit_tls(writer, *registry_tls);
+        writer.out.close('}');
+    }
     if (connection.sasl.bearer) visit_bearer(writer, *connection.sasl.bearer);
     return writer.out.close('}').take();
 }
@@ -155,6 +162,14 @@ Result<MirrorLogin> MirrorLogin::decode(std::string_view text) {
         visit_tls(reader, *tls);
         login.connection.tls = tls;
     }
+    if (const Json* const own = json.find("registry_tls")) {
+        const auto tls = std::make_shared<TlsProfile>();
+        const MemberReader inner{*own};
+        visit_tls(inner, *tls);
+        login.registry_tls = tls;
+    }
+    if (std::ranges::any_of(login.registry_token, [](char c) { return c <= ' ' || c > '~'; }))
+        return fail(ErrorCode::invalid_config, "bearer.auth.token is not a token");
     if (login.connection.sasl.mechanism == "OAUTHBEARER") {
         login.connection.sasl.bearer = std::make_shared<security::BearerLogin>();
         visit_bearer(reader, *login.connection.sasl.bearer);
@@ -165,6 +180,7 @@ Result<MirrorLogin> MirrorLogin::decode(std::string_view text) {
 
 bool MirrorLogin::has_secret() const {
     return !connection.sasl.mechanism.empty() || !registry_user.empty() ||
+           !registry_token.empty() || (registry_tls && !registry_tls->key.empty()) ||
            (connection.tls && !connection.tls->key.empty());
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls behind `ottla mirror` and the console's page. They travel as JSON in a tagged field of
-// DescribeCluster, which other brokers ignore. A report is an object with `notes`, an optional
+// DescribeCluster, which other brokers ignore. A report is an object with `notes`, `findings`, an optional
 // `obstacle`, and arrays of rows that docs/MIRRORING.md describes.
 #pragma once
 
@@ -23,6 +23,12 @@ struct MirrorLogin {
     ConnectionOptions connection;
     /// USER:PASSWORD for schema.registry.url.
     std::string registry_user;
+    /// A bearer token instead.
+    std::string registry_token;
+    /// The registry that the client file names.
+    std::string registry_url;
+    /// Null: that of the connection.
+    TlsProfilePtr registry_tls;
 
     [[nodiscard]] Result<std::string> encode() const;
     /// Errors never quote the text.

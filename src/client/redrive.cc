@@ -30,12 +30,19 @@ std::optional<DeadLetterOrigin> origin_of(const ConsumedRecord& letter) {
 const ConsumedRecord* find_original(const ConsumedRecord& letter,
                                     Offset offset,
                                     const Uuid& topic_id,
+                                    const Uuid& id_at_source,
                                     const std::vector<ConsumedRecord>& records) {
     constexpr int64_t kMaxClockSkewMs = 3'600'000;
     const auto found = std::ranges::lower_bound(records, offset, {}, &ConsumedRecord::offset);
     if (found == records.end() || found->offset != offset) return nullptr;
     bool is_same = found->timestamp.value() - kMaxClockSkewMs <= letter.timestamp.value();
-    if (const auto origin = origin_of(letter)) {
+    const auto origin = origin_of(letter);
+    if (origin && !id_at_source.is_zero() && origin->topic_id == id_at_source) {
+        // A copy has other leader epochs. After a failover, a later record may have the offset of one that never arrived.
+        is_same = letter.key || letter.value
+                      ? letter.key == found->key && letter.value == found->value
+                      : found->timestamp <= letter.timestamp;
+    } else if (origin) {
         is_same = origin->topic_id == topic_id && found->leader_epoch <= origin->leader_epoch;
     } else if (letter.key || letter.value) {
         is_same = letter.key == found->key && letter.value == found->value;
@@ -240,6 +247,18 @@ Status Redrive::add(Batch& batch,
     return {};
 }
 
+Task<Result<Uuid>> Redrive::id_at_source(std::string topic) {
+    const auto configs =
+        co_await describe_configs(client_, ConfigOf::topic, std::move(topic), deadline());
+    // A redrive does not require that permission.
+    if (!configs && configs.error().code == ErrorCode::topic_authorization_failed) co_return Uuid();
+    CO_TRY_STATUS(configs);
+    const auto found =
+        std::ranges::find(*configs, "ottla.mirror.source.topic.id", &ConfigEntry::name);
+    if (found == configs->end()) co_return Uuid();
+    co_return parse_uuid(found->value.value_or("")).value_or(Uuid());
+}
+
 Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& letters) {
     const std::set<TopicPartition> wanted{source};
     CO_TRY(const LogRanges ranges, co_await request_log_ranges(client_, wanted, deadline()));
@@ -254,6 +273,14 @@ Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& let
     }
     const std::optional<LogRange>& range = ranges.begin()->second;
     if (!range) co_return partition_offline(source);
+    Uuid mirrored_id;
+    const auto is_of_other_topic = [&found](const Letters::value_type& one) {
+        const auto origin = origin_of(one.second);
+        return origin && origin->topic_id != found->id;
+    };
+    if (std::ranges::any_of(letters, is_of_other_topic)) {
+        CO_TRY(mirrored_id, co_await id_at_source(source.topic));
+    }
     Consumer consumer(client_, source.topic, 256 * 1024);
     consumer.mark_transactions();
     for (auto next = letters.begin(); next != letters.end();) {
@@ -269,7 +296,7 @@ Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& let
         do {
             const auto& [offset, letter] = *next;
             const ConsumedRecord* const original =
-                find_original(letter, offset, found->id, originals);
+                find_original(letter, offset, found->id, mirrored_id, originals);
             // A leader change can repeat a dead letter.
             const bool is_repeated =
                 next != letters.begin() && std::prev(next)->first == offset &&

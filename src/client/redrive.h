@@ -102,6 +102,8 @@ private:
     [[nodiscard]] std::map<TopicPartition, Letters> choose(const TopicPartition& partition,
                                                            std::vector<ConsumedRecord> letters,
                                                            Offset end) const;
+    /// Zero unless a mirror has copied the topic.
+    Task<Result<Uuid>> id_at_source(std::string topic);
     Task<Status> send_back(const TopicPartition& source, const Letters& letters);
     Status add(Batch& batch,
                const TopicPartition& source,

@@ -233,7 +233,9 @@ private:
             // Tools that write back all that they have read also send the empty defaults.
             const bool is_empty_default = name.starts_with(metadata::mirror_key::kPrefix) &&
                                           value.value_or("") == metadata::text_in(before_, name);
-            if (!is_empty_default)
+            // A deleted mirror leaves the source's topic id for a redrive, which the operator may give up.
+            const bool is_left_over = !value && !before_.contains(metadata::mirror_key::kName);
+            if (!is_empty_default && !is_left_over)
                 TRY_STATUS(metadata::check_not_mirror_setting(image_, resource_.name, name));
         }
         TRY_STATUS(check_topic_overrides(settings_, after_));

@@ -8,6 +8,7 @@
 
 #include "base/coordinator_topics.h"
 #include "base/numbers.h"
+#include "base/settings/requests.h"
 #include "base/uuid.h"
 #include "controller/acls.h"
 #include "controller/configs.h"
@@ -104,6 +105,8 @@ public:
             case Operation::fail_over: return change_state(MirrorState::promoted);
             case Operation::add_acls: return add_acls();
             case Operation::remove_acls: return each(&MirrorDecision::remove_acl);
+            case Operation::adopt_acls: return each(&MirrorDecision::adopt_acl);
+            case Operation::update_groups: return each(&MirrorDecision::update_group);
             default: return fail(ErrorCode::unsupported_version, "unknown mirror operation");
         }
     }
@@ -190,14 +193,20 @@ private:
     }
 
     Status remove() {
-        for (const TopicPtr& topic : entry_.topics()) {
+        const std::vector<TopicPtr> topics = entry_.topics();
+        // A dead letter names its record by the topic id at the source, which a redrive has to know.
+        const bool has_dead_letters = std::ranges::any_of(topics, [this](const TopicPtr& topic) {
+            return text_in(image_.config(kTopicType, topic->name),
+                           "errors.deadletterqueue.group.enable") == "true";
+        });
+        for (const TopicPtr& topic : topics) {
             if (MirroredTopic(image_, topic->name).is_read_only())
                 return fail(ErrorCode::policy_violation,
                             fmt::format("topic {} of mirror {} is not promoted: run `ottla mirror "
                                         "promote` or `ottla mirror failover` first",
                                         topic->name, change_.mirror));
-            for (const char* const name : {key::kName, key::kState, key::kSourceTopicId})
-                put(topic->name, name, {});
+            for (const char* const name : {key::kName, key::kState}) put(topic->name, name, {});
+            if (!has_dead_letters) put(topic->name, key::kSourceTopicId, {});
         }
         if (entry_.definition().contains(key::kSkipsSchemaIds))
             return fail(ErrorCode::policy_violation,
@@ -226,16 +235,21 @@ private:
         return {};
     }
 
+    /// -1 for the default.
+    [[nodiscard]] int16_t replicas_of(const Item& item) const {
+        if (item.name == metadata::kSchemasTopic)
+            return static_cast<int16_t>(
+                std::min(metadata::kSchemasReplicas, image_.live_brokers().size()));
+        if (controller_.settings().is_set(setting::kDefaultReplicationFactor.name)) return -1;
+        return whole_number<int16_t>(text_in(item.values, MirrorChange::kReplicas)).value_or(-1);
+    }
+
     void create_topics(const Controller& controller) {
         protocol::CreateTopicsRequest request;
         std::vector<Uuid> fresh;
         for (const Item& item : change_.items) {
             if (find_system_topic(item.name) != nullptr) continue;
-            const auto replicas = static_cast<int16_t>(
-                std::min(metadata::kSchemasReplicas, image_.live_brokers().size()));
-            request.topics.push_back(
-                {item.name, partitions_of(item),
-                 item.name == metadata::kSchemasTopic ? replicas : int16_t{-1}});
+            request.topics.push_back({item.name, partitions_of(item), replicas_of(item)});
             for (const auto& [name, value] : settings_of(item).values)
                 request.topics.back().configs.push_back({name, value});
             fresh.push_back(ids_.next_id());
@@ -279,6 +293,7 @@ private:
         attach(item, topic->id);
         apply(item.name, item);
         // Nothing says since when the topic lacks the source's tombstones.
+        clear(entry_.resource(topic->id));
         put(entry_.resource(topic->id), key::kCompleteAt, {});
         put(entry_.resource(topic->id), key::kAdoptedAt, std::to_string(now_.value()));
         for (const auto& [index, partition] : topic->partitions) {
@@ -447,6 +462,30 @@ private:
         if (entry_.copies_acls() && image_.acls.contains(id) &&
             to_string(entry_.own_acl_id(id)) == item.name)
             records.emplace_back(protocol::RemoveAccessControlEntryRecord{id});
+        return {};
+    }
+
+    Status update_group(const Item& item) {
+        if (entry_.definition().contains(key::kFinished)) return {};
+        Request request;
+        request.resources.push_back(
+            to_resource(static_cast<int8_t>(metadata::ResourceType::group), item));
+        const auto altered = incremental_alter_configs(image_, controller_.settings(), request,
+                                                       controller_.configured());
+        append(altered.records);
+        return status_of(altered.response.responses.front());
+    }
+
+    Status adopt_acl(const Item& item) {
+        const Uuid id = parse_uuid(item.name).value_or(Uuid());
+        if (!entry_.copies_acls() || !image_.acls.contains(id) || entry_.own_acl_id(id) == id)
+            return {};
+        protocol::AccessControlEntryRecord adopted = **image_.acls.find(id);
+        if (adopted.resource_type == static_cast<int8_t>(security::ResourceType::cluster))
+            return fail(ErrorCode::invalid_request, "ACLs on the cluster are not copied");
+        adopted.id = entry_.own_acl_id(ids_.next_id());
+        records.emplace_back(protocol::RemoveAccessControlEntryRecord{id});
+        records.emplace_back(std::move(adopted));
         return {};
     }
 

@@ -35,8 +35,10 @@ struct MirrorChange {
         resume,
         promote,
         fail_over,
-        add_acls,     ///< items: from `acl_item`
-        remove_acls,  ///< items: ACL ids
+        add_acls,       ///< items: from `acl_item`
+        remove_acls,    ///< items: ACL ids
+        adopt_acls,     ///< the same; they get ids of the mirror
+        update_groups,  ///< items: groups with changed settings
     };
     struct Item {
         /// An entry is TOPIC_ID or TOPIC_ID/PARTITION.
@@ -47,6 +49,8 @@ struct MirrorChange {
     static constexpr const char* kDefinition = "#definition";
     static constexpr const char* kLogin = "#login";
     static constexpr const char* kPartitions = "#partitions";
+    /// In add_topics: the replication factor, unless the controller has a default.
+    static constexpr const char* kReplicas = "#replicas";
     /// In add_topics: the empty `_schemas` that the new one replaces.
     static constexpr const char* kTopicId = "#id";
     /// A partition's entry with this key is changed only in that leader epoch.

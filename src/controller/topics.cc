@@ -160,9 +160,9 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
                         fmt::format("Topic config '{}' is specified more than once", config.name));
         }
         TRY_STATUS(check_topic_setting(config.name, *config.value));
+        // A tool that creates a topic again sends all that DescribeConfigs has shown, also this state.
+        if (config.name.starts_with(metadata::mirror_key::kPrefix)) continue;
         TRY_STATUS(metadata::check_extension_setting(image_, config.name));
-        if (!config.value->empty())
-            TRY_STATUS(metadata::check_not_mirror_setting(image_, topic.name, config.name));
         records.emplace_back(
             protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), topic.name,
                                    config.name, config.value});

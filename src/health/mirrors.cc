@@ -24,6 +24,10 @@ constexpr MirrorRule kMirrorRules[] = {
      "the source has {} offset(s) that promoted topics lack"},
     {"ottla_mirror_sync_problems", 1, Verdict::good,
      "{} problem(s) keep topics, settings, offsets, ACLs or schemas from being mirrored"},
+    {"ottla_mirror_losses", 1, Verdict::good,
+     "a switch to a mirror would lose records that its source has or had, in {} finding(s)"},
+    {"ottla_mirror_diverged_groups", 1, Verdict::good,
+     "{} mirrored group(s) would skip or repeat records after a failover"},
 };
 
 }  // namespace

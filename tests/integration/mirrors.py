@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the tests of mirroring share: commands, waits, the manual's procedures, and a slow link."""
+"""What the tests of mirroring share: commands, waits, the manual's procedures, a slow link, and a source with quirks."""
 
 import contextlib
+import io
 import json
 import pathlib
 import queue
 import re
 import shlex
 import socket
+import struct
 import threading
 import time
 
 from harness import OTTLA, cli, free_port, run
 from local_cluster import wait_until
+from messages import APIS, Codec, read_unsigned
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/MIRRORING.md"
 
@@ -33,6 +36,14 @@ def failure(target, line, stdin=""):
 
 def notes(target, name="m"):
     return cli(target, "mirror", "describe", name).stderr.decode()
+
+
+def findings(target, name="m"):
+    """The topic or group of each finding, by kind."""
+    found = {}
+    for row in rows(target, f"mirror describe {name} --findings"):
+        found.setdefault(row["kind"], []).append(row["topic"] or row["group"])
+    return found
 
 
 def create(target, source, options=""):
@@ -126,9 +137,54 @@ class SlowLink:
             target.shutdown(socket.SHUT_RDWR)
 
 
-def behind_link(broker, **options):
+class Rewriter(SlowLink):
+    """A link that plays another product. `hooks[API](request, forward)` returns the response; both are dictionaries."""
+
+    def __init__(self, target_port, **hooks):
+        self.hooks = hooks
+        super().__init__(target_port)
+
+    def _connect(self, near):
+        with contextlib.suppress(OSError), near, socket.create_connection(("127.0.0.1", self.target_port)) as far:
+            while frame := self._receive(near):
+                self._send(near, self._respond(frame, far))
+
+    @staticmethod
+    def _receive(link):
+        size = link.recv(4, socket.MSG_WAITALL)
+        return size and link.recv(int.from_bytes(size), socket.MSG_WAITALL)
+
+    @staticmethod
+    def _send(link, frame):
+        link.sendall(len(frame).to_bytes(4) + frame)
+
+    def _exchange(self, far, frame):
+        self._send(far, frame)
+        if response := self._receive(far):
+            return response
+        raise ConnectionError
+
+    def _respond(self, frame, far):
+        key, version, _, id_size = struct.unpack_from(">hhih", frame)
+        api = next(one for one in APIS.values() if one.key == key)
+        if api.name not in self.hooks:
+            return self._exchange(far, frame)
+        tags = b"\0" * (version >= api.flexible)
+        header = frame[: 10 + max(id_size, 0) + len(tags)]
+        requests, responses = Codec(api.name + "Request", version), Codec(api.name + "Response", version)
+
+        def forward(request):
+            source = io.BytesIO(self._exchange(far, header + requests.encode(request))[4:])
+            assert not tags or read_unsigned(source) == 0
+            return responses.decode(source)
+
+        response = self.hooks[api.name](requests.decode(io.BytesIO(frame[len(header) :])), forward)
+        return frame[4:8] + tags + responses.encode(response)
+
+
+def behind_link(broker, kind=SlowLink, **options):
     """From its next start on, the broker has a second listener, which is reached through the returned link."""
-    link = SlowLink(free_port(), **options)
+    link = kind(free_port(), **options)
     broker.overrides += [
         f"listeners=PLAINTEXT://{broker.address},FAR://127.0.0.1:{link.target_port}",
         f"advertised.listeners=PLAINTEXT://{broker.address},FAR://{link.address}",

@@ -122,8 +122,10 @@ def partition_lines(cluster, topic, partition, replicas):
 def config_lines(cluster, kind, name):
     resource = {"resource_type": kind, "resource_name": name, "configuration_keys": None}
     for row in cluster.call("DescribeConfigs", 4, {"resources": [resource]})["results"][0]["configs"]:
+        is_set = row["config_source"] in ({1} if kind == 2 else DYNAMIC_SOURCES)
+        is_state = row["name"].startswith("ottla.mirror.") and row["value"]
         # The controller of a new cluster sets min.insync.replicas by itself.
-        if row["config_source"] in ({1} if kind == 2 else DYNAMIC_SOURCES) and row["name"] != "min.insync.replicas":
+        if (is_set or is_state) and row["name"] != "min.insync.replicas":
             yield line("config", kind, name, row["name"], row["value"])
 
 

@@ -11,6 +11,7 @@
 //      replaces no client's commit.
 //   7. After the faults, a partition is stopped for a true reason, or is like the source's.
 //   8. A failing source changes no ISR of the destination, and stalls no other topic there.
+//   9. Whatever a switch loses or repeats was a finding before it.
 //
 // An unclean election at the source weakens 2 and 7 to "the copy stops and keeps its records". One at
 // the destination weakens 3 until the records are copied again. A clock step makes tombstones expire
@@ -300,6 +301,7 @@ private:
                 output.emplace(client, client::ProducerOptions{.request_timeout = 2s,
                                                                .transactional_id = "pipeline"});
             CO_TRY(const Offset read, co_await append(input, "in"));
+            acknowledged_["in"][read] = runtime_.now();
             const Result<Offset> written = co_await append(*output, "out", 5s);
             Status ended = fail(ErrorCode::cancelled);
             if (written && sites_.random.below(3) != 0) ended = co_await output->commit(in(5s));
@@ -308,7 +310,9 @@ private:
                 continue;
             }
             outputs_[read + 1] = *written;
+            acknowledged_["out"][*written] = runtime_.now();
             co_await commit(client, "pipeline", read + 1);
+            acknowledged_["pipeline"][read + 1] = runtime_.now();
         }
         co_return Status();
     }
@@ -465,6 +469,24 @@ private:
         expect(sites_.has_stepped_clock ? std::ranges::includes(ours, theirs) : ours == theirs, 7,
                "a key has another value than at the source");
     }
+    /// For a copy that starts later than its source.
+    Task<Status> check_promotion_refused(std::string topic) {
+        const MirrorCommand preview{.verb = "promote", .topics = {topic}, .executes = false};
+        const auto is_named = [&topic](const Json& one) {
+            return one.text("kind") == "starts_later" && one.text("topic") == topic;
+        };
+        for (const Instant deadline = in(30s);;) {
+            CO_TRY(const Json report, co_await command(copy_, preview));
+            if (std::ranges::any_of(report.find("findings")->items(), is_named)) co_return Status();
+            const auto& notes = report.find("notes")->items();
+            expect(
+                runtime_.now() < deadline &&
+                    std::ranges::any_of(
+                        notes, [](const Json& one) { return one.value().contains("would wait"); }),
+                9, topic + " could be promoted although it starts later than the source");
+            co_await rest();
+        }
+    }
     Task<Status> compare_others() {
         CO_TRY_STATUS(co_await await_full_isrs());
         if (has_unclean_topics_) CO_TRY_STATUS(co_await compare_lossy());
@@ -478,8 +500,12 @@ private:
             CO_TRY(const Contents ours, co_await read_all(copy_, topic));
             CO_TRY(Contents theirs, co_await read_all(source_, topic));
             // The copy may have followed a deletion that the source then lost with its leader.
-            if (deleted_ends_.contains(topic))
-                theirs.erase(theirs.begin(), theirs.lower_bound(deleted_ends_.at(topic)));
+            CO_TRY(const Offset start, co_await offset_of(copy_, topic, client::kLogStart));
+            if (!theirs.empty() && theirs.begin()->first < start) {
+                expect(start <= deleted_ends_[topic], 3, topic + " has deleted records by itself");
+                CO_TRY_STATUS(co_await check_promotion_refused(topic));
+                theirs.erase(theirs.begin(), theirs.lower_bound(start));
+            }
             const Contents& all = written_[topic];
             expect(std::ranges::includes(all, ours), 1,
                    topic + " has a record that was not written");
@@ -494,6 +520,36 @@ private:
             expect(ours.size() == all.size() || missed > 0, 2,
                    "records were missed without a report");
         }
+        co_return Status();
+    }
+    Task<Status> preview_failover() {
+        previewed_at_ = runtime_.now();
+        const MirrorCommand preview{.verb = "failover", .topics = {"in", "out"}, .executes = false};
+        CO_TRY(preview_, co_await command(copy_, preview));
+        co_return Status();
+    }
+    /// The copy lacks what `name`, a topic or group, got from `first_lost` on. The preview has named
+    /// it, or it came after the time since which the preview called the source unknown.
+    void expect_finding(const std::string& name, const char* unknown_kind, Offset first_lost) {
+        const auto lost = acknowledged_[name].lower_bound(first_lost);
+        if (lost == acknowledged_[name].end()) return;
+        const auto covers = [&](const Json& one) {
+            if (one.text("kind") != unknown_kind)
+                return one.text("topic") == name || one.text("group") == name;
+            const auto age_ms = one.integer("age_ms");
+            return !age_ms || lost->second >= previewed_at_ + (-(*age_ms + 1) * 1ms);
+        };
+        expect(std::ranges::any_of(preview_.find("findings")->items(), covers), 9,
+               fmt::format("the failover did not announce that {} lacks offset {}", name,
+                           lost->first.value()));
+    }
+    Task<Status> check_findings() {
+        for (const std::string topic : {"in", "out"}) {
+            CO_TRY(const Offset end, co_await offset_of(copy_, topic, client::kLogEnd));
+            expect_finding(topic, "unknown_records", end);
+        }
+        const Offset offset = co_await committed(copy_, "pipeline");
+        expect_finding("pipeline", "unknown_offsets", offset + 1);
         co_return Status();
     }
     Task<Status> switch_over(std::string verb) {
@@ -559,9 +615,11 @@ private:
         co_return Status();
     }
     void end_with_failover() {
+        sites_.finish(preview_failover(), "the preview");
         sites_.finish(switch_over("failover"), "the failover");
         sites_.finish(stop_clients(), "stopping the clients");
         sites_.settle();
+        sites_.finish(check_findings(), "reading what the failover has lost");
         sites_.finish(check_nothing_follows(), "writing to the source");
         // Other replicas lead, and must have the same.
         for (size_t i = 0; i < MirrorSites::kNodes; ++i) {
@@ -618,6 +676,10 @@ private:
     std::map<std::string, Offset> lossy_offsets_;
     /// For each offset that the pipeline commits, its last output.
     std::map<Offset, Offset> outputs_;
+    /// When the source acknowledged the records of "in" and "out", and the offsets of "pipeline".
+    std::map<std::string, std::map<Offset, Instant>> acknowledged_;
+    Json preview_;
+    Instant previewed_at_;
     uint64_t serial_ = 0;
     int running_ = 0;
     bool is_working_ = true;

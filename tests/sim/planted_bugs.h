@@ -133,6 +133,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"lost-write-is-corruption", {"storage"}, {kFileCorrupt}},
     // A mirror ignores the source's list of aborted transactions.
     {"mirror-aborted-records", {"mirror"}, {"(mirror invariant 1)"}},
+    // A failover does not name the topics and groups that are behind.
+    {"mirror-hides-findings", {"mirror"}, {"(mirror invariant 9)"}},
     // Mirrored batches keep the source's producer ids and sequences.
     {"mirror-keeps-producers", {"mirror"}, {"(mirror invariant 4)", "out of order sequence"}},
     // A mirror jumps over deleted records without a report.

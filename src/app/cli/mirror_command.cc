@@ -28,6 +28,7 @@ constexpr Table kMirrors{
 constexpr Table kPartitions{"partitions",
                             "topic,partition,state,source_end,log_end,lag,lag_seconds,reason"};
 constexpr Table kGroups{"groups", "group,type,state,partitions,age_seconds,reason"};
+constexpr Table kFindings{"findings", "severity,kind,topic,group,finding,cure"};
 constexpr Table kSettings{"settings", "name,value"};
 constexpr Table kTopics{"topics", "topic,partitions,state,reason"};
 constexpr Table kDeleted{"mirrors", "deleted"};
@@ -70,6 +71,7 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     TRY(const auto file, arguments.option("--source-config"));
     TRY(const auto changes, take_config_changes(arguments, "--set", "--unset"));
     command.adopts = arguments.flag("--adopt");
+    command.accepts_loss = command.adopts && arguments.flag("--accept-loss");
     command.executes = !arguments.flag("--dry-run");
     for (const auto& [name, value] : changes) {
         if (command.set.contains(name)) return usage_error(name + " is given twice");
@@ -86,6 +88,10 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     if (!file) return {};
     TRY(const KeyValues properties, read_checked_properties(file, {}, kAdminCommand));
     TRY(command.login, read_mirror_login(*file, properties));
+    if (const std::string servers = trimmed_property(properties, "bootstrap.servers");
+        command.verb == "create" && command.source.empty() && !servers.empty()) {
+        TRY(command.source, read_mirror_address(servers));
+    }
     return {};
 }
 
@@ -107,12 +113,15 @@ Result<std::unique_ptr<Command>> read(Arguments& arguments) {
             call->table = kGroups;
         } else if (arguments.flag("--settings")) {
             call->table = kSettings;
+        } else if (arguments.flag("--findings")) {
+            call->table = kFindings;
         }
     } else if (takes_topics) {
         call->table = kPartitions;
         command.all_topics = arguments.flag("--all-topics");
         command.executes = !switches || arguments.flag("--execute");
-        command.accepts_loss = verb == "resume" && arguments.flag("--accept-loss");
+        command.accepts_loss =
+            (verb == "resume" || verb == "promote") && arguments.flag("--accept-loss");
     } else if (verb == "delete") {
         call->table = kDeleted;
     } else {

@@ -148,14 +148,14 @@ inline constexpr std::string_view kDoctorUsage = "usage: ottla doctor [--cluster
 inline constexpr std::string_view kMigrateUsage = "usage: ottla migrate check";
 inline constexpr std::string_view kMirrorUsage =
     "usage: ottla mirror create NAME [--source HOST:PORT] [--source-config FILE] [--set K=V]...\n"
-    "             [--adopt] [--dry-run]\n"
+    "             [--adopt [--accept-loss]] [--dry-run]\n"
     "       ottla mirror alter NAME [--source HOST:PORT] [--source-config FILE] [--set K=V]...\n"
-    "             [--unset K]... [--adopt] [--dry-run]\n"
+    "             [--unset K]... [--adopt [--accept-loss]] [--dry-run]\n"
     "       ottla mirror list\n"
-    "       ottla mirror describe NAME [--groups | --settings]\n"
+    "       ottla mirror describe NAME [--groups | --settings | --findings]\n"
     "       ottla mirror pause NAME TOPIC... | --all-topics\n"
     "       ottla mirror resume NAME TOPIC... | --all-topics [--accept-loss]\n"
-    "       ottla mirror promote NAME TOPIC... | --all-topics [--execute]\n"
+    "       ottla mirror promote NAME TOPIC... | --all-topics [--execute] [--accept-loss]\n"
     "       ottla mirror failover NAME TOPIC... | --all-topics [--execute]\n"
     "       ottla mirror delete NAME";
 inline constexpr std::string_view kFeatureUsage =

@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/listener_settings.h"
+#include "base/mirror_settings.h"
 #include "base/printable.h"
 #include "base/resource_settings.h"
 #include "base/settings/access.h"
@@ -140,7 +141,11 @@ void describe_topic_setting(const Context& context,
                             ConfigAnswer& answer) {
     std::vector<Synonym> synonyms;
     const auto own = topic_override(overrides, TopicTextKey(setting.name));
-    if (own) synonyms.push_back({std::string(setting.name), *own, kFromTopic});
+    // Tools take every setting of the topic for one that they manage, and remove it or write it back.
+    answer.read_only = setting.name.starts_with(mirror_setting::kPrefix);
+    if (own)
+        synonyms.push_back(
+            {std::string(setting.name), *own, answer.read_only ? kFromDefault : kFromTopic});
     const auto names = broker_synonyms(setting.name);
     if (!names.empty()) {
         std::ranges::move(broker_setting_synonyms(context, names.front()),

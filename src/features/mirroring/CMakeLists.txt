@@ -2,5 +2,6 @@ ottla_module(mirroring PROTOCOL COLD
     UNIT definition.cc destination.cc messages.cc source.cc
     UNIT copy/batch_rules.cc copy/comparison.cc copy/partition_copy.cc
     UNIT copy/copier.cc copy/fetcher.cc mirroring.cc
-    UNIT sync/plan.cc sync/schema_import.cc sync/switchover.cc sync/syncer.cc sync/topic_sync.cc
+    UNIT sync/group_sync.cc sync/plan.cc sync/switchover.cc sync/syncer.cc sync/topic_sync.cc
+    UNIT findings/findings.cc findings/view.cc sync/schema_import.cc
     UNIT commands/commands.cc commands/report.cc commands/setup.cc)

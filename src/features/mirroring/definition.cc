@@ -63,13 +63,14 @@ Status check_texts(const Definition& definition) {
         if (definition.text(name) != "true" && definition.text(name) != "false")
             return bad_setting(name, "must be true or false");
     }
-    const std::string url = definition.text(key::kRegistryUrl);
-    if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://"))
-        return bad_setting(key::kRegistryUrl, "must be an http or https URL");
-    if (url.find_first_of("@?#,") != std::string::npos)
-        return bad_setting(key::kRegistryUrl,
-                           "must be one URL without a login or query; put basic.auth.user.info "
-                           "into --source-config");
+    for (const std::string& url : split_list(definition.text(key::kRegistryUrl))) {
+        if (!url.starts_with("http://") && !url.starts_with("https://"))
+            return bad_setting(key::kRegistryUrl, "must be an http or https URL");
+        if (url.find_first_of("@?#") != std::string::npos)
+            return bad_setting(key::kRegistryUrl,
+                               "must be a URL without a login or query; put basic.auth.user.info "
+                               "into --source-config");
+    }
     return {};
 }
 
@@ -144,6 +145,19 @@ bool Definition::connects_like(const Definition& other) const {
     const auto is_same = [&](const char* one) { return text(one) == other.text(one); };
     return login == other.login && is_same(key::kId) && is_same(key::kSource) &&
            is_same(key::kRegistryUrl);
+}
+
+std::set<std::string> Definition::plain_names(std::string_view setting,
+                                              const NameFilter& filter) const {
+    std::string patterns = text(setting);
+    std::erase_if(patterns, [](char c) { return std::string_view("\\()^$").contains(c); });
+    std::ranges::replace(patterns, '|', ',');
+    std::set<std::string> names;
+    for (std::string& pattern : split_list(patterns)) {
+        if (pattern.find_first_of("*+?[]{}") == std::string::npos && filter.matches(pattern))
+            names.insert(std::move(pattern));
+    }
+    return names;
 }
 
 ConfigValues Definition::login_values() const {

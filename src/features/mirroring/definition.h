@@ -6,6 +6,7 @@
 
 #include <array>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,16 @@ using metadata::MirrorEntry;
 using metadata::MirrorState;
 using metadata::number_in;
 using metadata::text_in;
+
+/// In a partition's entry: the source's log start when the logs were joined, if this log started
+/// earlier. The copy follows only a later start.
+inline constexpr const char* kKeptBelow = "kept.below";
+/// In a topic's entry: `failover` has promoted it.
+inline constexpr const char* kFailedOver = "failed.over";
+/// In a topic's entry, followed by the id of a group that has had offsets in it at the source.
+inline constexpr std::string_view kGroupKeyPrefix = "group.";
+/// In a definition: the ids of the local topics that `create` has reported as conflicts, or "*" for many.
+inline constexpr const char* kConflicts = "conflicts";
 
 struct MirrorSetting {
     const char* name;
@@ -72,6 +83,9 @@ struct Definition {
     [[nodiscard]] std::string source_text() const;
     /// Whether connections that were made for `other` serve this one too.
     [[nodiscard]] bool connects_like(const Definition& other) const;
+    /// The patterns of a setting that are plain names, and which `filter` matches.
+    [[nodiscard]] std::set<std::string> plain_names(std::string_view setting,
+                                                    const NameFilter& filter) const;
     /// The login as it is stored, in pieces that fit a metadata record.
     [[nodiscard]] ConfigValues login_values() const;
 

@@ -23,6 +23,9 @@ inline constexpr std::string_view kConfiguredCall = "MirrorConfigured";
 /// A command that another broker passes on to the one that runs the periodic work.
 inline constexpr std::string_view kCommandCall = "MirrorCommand";
 
+/// Instead of a mirror's name in a SurveyRequest. Brokers of 0.4.0 report no partition for it.
+inline constexpr const char* kAllPartitions = "#all";
+
 inline constexpr Instant kLongAgo{-kLongestInterval};
 
 /// Of one partition, from its leader.

@@ -38,6 +38,11 @@ struct MirrorGauges {
     Gauge& problems =
         all.gauge("ottla_mirror_sync_problems",
                   "Reasons why topics, settings, offsets, ACLs or schemas are not being mirrored.");
+    Gauge& losses =
+        all.gauge("ottla_mirror_losses",
+                  "Findings of mirrors that a promotion refuses without --accept-loss.");
+    Gauge& groups = all.gauge("ottla_mirror_diverged_groups",
+                              "Mirrored groups that are ahead of the records or have moved here.");
 };
 
 class Mirroring final : public broker::Feature, public broker::ConsoleCallServer {
@@ -210,7 +215,7 @@ private:
     [[nodiscard]] bool is_surveyed(replication::Partition& partition,
                                    const std::string& mirror) const {
         if (mirror.empty()) return partition.log().first_open_transaction().has_value();
-        return partition.config().mirror == mirror ||
+        return mirror == kAllPartitions || partition.config().mirror == mirror ||
                (partition.config().has_copied_gaps &&
                 MirroredTopic(destination_.image(), partition.log_name().topic).mirror == mirror);
     }
@@ -275,13 +280,17 @@ private:
         gauges_.lag.set(sum.lag);
         gauges_.lag_seconds.set(sum.lag_seconds);
         gauges_.missed.set(sum.missed);
-        int64_t late = 0;
+        FindingCounts found;
         int64_t problems = 0;
         for (const auto& [name, syncer] : syncers_) {
-            late += syncer->state().offsets_after_promotion;
+            found.losses += syncer->counts().losses;
+            found.groups += syncer->counts().groups;
+            found.offsets_after_promotion += syncer->counts().offsets_after_promotion;
             problems += std::ssize(syncer->state().problems);
         }
-        gauges_.late.set(late);
+        gauges_.losses.set(found.losses);
+        gauges_.groups.set(found.groups);
+        gauges_.late.set(found.offsets_after_promotion);
         gauges_.problems.set(problems);
     }
 

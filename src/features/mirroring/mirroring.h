@@ -3,6 +3,7 @@
 //
 //   copy/      on every shard: the records of the partitions that it leads
 //   sync/      on one broker: topics, settings, group offsets, ACLs and schemas; promotions
+//   findings/  what differs between the copy and its source
 //   commands/  the verbs of `ottla mirror`
 //
 // Without a mirror it runs nothing, and costs one lookup for each metadata image.

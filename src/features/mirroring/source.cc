@@ -8,13 +8,13 @@
 #include "base/printable.h"
 #include "base/time_slice.h"
 #include "client/access.h"
-#include "client/configs.h"
 #include "client/offsets.h"
 #include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "features/mirroring/copy/batch_rules.h"
 #include "ottla/fan_out.h"
 #include "protocol/describe_share_group_offsets.h"
+#include "protocol/find_coordinator.h"
 #include "protocol/list_groups.h"
 #include "protocol/offset_fetch.h"
 
@@ -22,6 +22,8 @@ namespace ottla::mirroring {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr size_t kPipelined = 64;
 
 Status check_source_code(int16_t code) {
     return code == 0 ? Status() : std::unexpected(source_error(code));
@@ -34,6 +36,7 @@ SourceTopic to_source_topic(const protocol::MetadataResponse::MetadataResponseTo
         if (const auto index = static_cast<size_t>(one.partition_index);
             index < topic.partitions.size())
             topic.partitions[index] = {BrokerId{one.leader_id}, LeaderEpoch{one.leader_epoch}};
+        topic.replicas = std::max(topic.replicas, one.replica_nodes.size());
         for (const int32_t replica : one.isr_nodes) {
             if (replica != one.leader_id)
                 topic.followers.emplace_back(PartitionIndex{one.partition_index},
@@ -74,7 +77,7 @@ Error source_error(int16_t code) {
     const ErrorCode known{code};
     switch (known) {
         case ErrorCode::unknown_topic_id:
-        case ErrorCode::unknown_topic_or_partition: return {known, "the source does not have it"};
+        case ErrorCode::unknown_topic_or_partition: return {known, std::string(kNotAtSource)};
         case ErrorCode::topic_authorization_failed:
             return {known, "the source's user needs Read and DescribeConfigs on the topic"};
         case ErrorCode::group_authorization_failed:
@@ -187,7 +190,8 @@ Task<std::map<TopicPartition, Offset>> Source::offsets(
         if (!response) continue;
         for (const auto& topic : response->topics) {
             for (const auto& one : topic.partitions) {
-                if (one.error_code == 0 && one.offset >= 0 && Offset{one.offset} < kMaxSourceOffset)
+                if (one.error_code == 0 && one.offset >= (which < 0 ? 0 : -1) &&
+                    Offset{one.offset} < kMaxSourceOffset)
                     found[{topic.name, PartitionIndex{one.partition_index}}] = Offset{one.offset};
             }
         }
@@ -248,12 +252,11 @@ Task<Status> Source::read_follower(Endpoint broker,
 }
 
 Task<Result<std::map<std::string, Result<SourceConfig>>>> Source::configs(
-    std::span<const std::string> topics) {
+    std::span<const std::string> names, client::ConfigOf what) {
     protocol::DescribeConfigsRequest request;
     std::map<std::string, Result<SourceConfig>> found;
-    for (const std::string& name : topics) {
-        request.resources.push_back(
-            {static_cast<int8_t>(client::ConfigOf::topic), name, std::nullopt});
+    for (const std::string& name : names) {
+        request.resources.push_back({static_cast<int8_t>(what), name, std::nullopt});
         found.emplace(name, fail(ErrorCode::malformed, "the source did not describe its settings"));
     }
     CO_TRY(client::Connection* const connection, co_await any());
@@ -315,11 +318,25 @@ Task<Result<SourceGroup>> Source::read_share_group(Endpoint coordinator, std::st
     co_return group;
 }
 
+Task<Result<SourceGroup>> Source::read_unlisted(std::string id, bool requires_stable) {
+    constexpr int16_t kLastWithOneKey = 3;
+    protocol::FindCoordinatorRequest request;
+    request.key = id;
+    CO_TRY(client::Connection* const connection, co_await any());
+    CO_TRY(const auto found,
+           co_await connection->call(std::move(request), kNever, kLastWithOneKey));
+    CO_TRY_STATUS(check_source_code(found.error_code));
+    const Endpoint coordinator{found.host, static_cast<uint16_t>(found.port)};
+    CO_TRY(SourceGroup group, co_await read_offsets(coordinator, std::move(id), requires_stable));
+    if (group.offsets.empty() && group.unstable_topics.empty())
+        co_return fail(ErrorCode::group_id_not_found);
+    co_return group;
+}
+
 Task<Status> Source::read_groups_of(Endpoint broker,
                                     const NameFilter& filter,
                                     bool requires_stable,
                                     SourceGroups& into) {
-    constexpr size_t kPipelined = 64;
     CO_TRY(auto listed, co_await call(broker, protocol::ListGroupsRequest()));
     CO_TRY_STATUS(check_source_code(listed.error_code));
     std::erase_if(listed.groups,
@@ -336,6 +353,7 @@ Task<Status> Source::read_groups_of(Endpoint broker,
 
 Task<SourceGroups> Source::groups(const SourceMetadata& cluster,
                                   NameFilter filter,
+                                  std::set<std::string> known,
                                   bool requires_stable) {
     SourceGroups found;
     if (!filter.include) co_return found;
@@ -347,6 +365,14 @@ Task<SourceGroups> Source::groups(const SourceMetadata& cluster,
     for (const Status& one : results) {
         if (!one) found.status = one;
     }
+    std::vector<std::string> unlisted;
+    std::ranges::copy_if(known, std::back_inserter(unlisted), [&](const std::string& id) {
+        return found.status && filter.matches(id) && !found.groups.contains(id);
+    });
+    auto read = [&](size_t i) {
+        return collect_group(read_unlisted(unlisted[i], requires_stable), unlisted[i], found);
+    };
+    (void)co_await fan_out(runtime_, unlisted.size(), kPipelined, read);
     // No broker lists the groups of a partition without a leader.
     const SourceTopic* const offsets = cluster.find(std::string(broker::kGroupTopic));
     const auto is_down = [&cluster](const SourceLeader& one) {

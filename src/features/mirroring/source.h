@@ -8,9 +8,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "client/configs.h"
 #include "client/mirrors.h"
 #include "features/mirroring/definition.h"
 #include "features/mirroring/source_state.h"
@@ -47,7 +49,8 @@ public:
 
     /// Of all topics, or of those named. Each call goes to another broker, because any one may be cut off.
     Task<Result<SourceMetadata>> metadata(std::optional<std::vector<std::string>> topics = {});
-    /// client::kLogStart or client::kLogEnd of those partitions whose leader responds.
+    /// client::kLogStart or client::kLogEnd of those partitions whose leader responds. For a time, the
+    /// first offset from then on, or kNoOffset if all records are older.
     Task<std::map<TopicPartition, Offset>> offsets(const SourceMetadata& cluster,
                                                    const std::vector<TopicPartition>& partitions,
                                                    int64_t which);
@@ -55,10 +58,12 @@ public:
     Task<FollowerEnds> follower_ends(const SourceMetadata& cluster,
                                      const std::vector<std::string>& topics);
     Task<Result<std::map<std::string, Result<SourceConfig>>>> configs(
-        std::span<const std::string> topics);
-    /// With `requires_stable`, it also finds the offsets in open transactions.
+        std::span<const std::string> names, client::ConfigOf what = client::ConfigOf::topic);
+    /// With `requires_stable`, it also finds the offsets in open transactions. It asks for the `known`
+    /// groups by name if they are not listed, because Event Hubs lists only those with members.
     Task<SourceGroups> groups(const SourceMetadata& cluster,
                               NameFilter filter,
+                              std::set<std::string> known,
                               bool requires_stable);
     Task<Result<SourceGroup>> read_offsets(Endpoint coordinator,
                                            std::string id,
@@ -88,6 +93,7 @@ private:
                                protocol::ListOffsetsRequest request,
                                std::map<TopicPartition, Offset>& highest);
     Task<Result<SourceGroup>> read_share_group(Endpoint coordinator, std::string id);
+    Task<Result<SourceGroup>> read_unlisted(std::string id, bool requires_stable);
     Task<Status> read_groups_of(Endpoint broker,
                                 const NameFilter& filter,
                                 bool requires_stable,

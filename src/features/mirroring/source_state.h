@@ -27,6 +27,8 @@ struct SourceTopic {
     std::vector<SourceLeader> partitions;
     /// The in-sync replicas that do not lead.
     std::vector<std::pair<PartitionIndex, BrokerId>> followers{};
+    /// The most that a partition has.
+    size_t replicas = 0;
 };
 
 using SourceConfig = std::vector<protocol::DescribeConfigsResponse::DescribeConfigsResourceResult>;
@@ -53,6 +55,8 @@ struct SourceGroups {
 inline Offset higher_end(Offset one, Offset other) {
     return one == kNoOffset || other == kNoOffset ? kNoOffset : std::max(one, other);
 }
+
+inline constexpr std::string_view kNotAtSource = "the source does not have it";
 
 /// The source's error code as a sentence for the operator.
 Error source_error(int16_t code);

@@ -89,14 +89,17 @@ export function mirrorPage(page, name) {
   const sections = [section("Groups", groups.element), section("Settings", settings)];
   page.render(name, { parent: ["Mirrors", "mirrors"] }, notes, partitions.element, ...sections);
   page.poll(async () => {
-    /** @type {{partitions: Message[], groups: Message[], settings: Message[], notes: string[]}} */
+    /** @type {{partitions: Message[], groups: Message[], settings: Message[], notes: string[], findings?: Message[]}} */
     const report = await call("Mirrors", { name });
     partitions.update(report.partitions.sort((a, b) => Number(b.reason !== "") - Number(a.reason !== "")));
     groups.update(report.groups);
     settings.replaceChildren(
       definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])),
     );
-    const lines = report.notes.map((text) => h("div", {}, text));
-    notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "Not everything is being copied", ...lines)] : []));
+    // The table shows the lag already.
+    const lag = (report.findings ?? []).filter((one) => one.severity === "lag").map((one) => one.finding);
+    const shown = report.notes.filter((text) => !lag.some((finding) => text.startsWith(finding)));
+    const lines = shown.map((text) => h("div", {}, text));
+    notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "What differs from the source", ...lines)] : []));
   });
 }

@@ -26,64 +26,52 @@ constexpr std::string_view kPreviewNote =
 constexpr std::string_view kSwitchedNote =
     "the topics are writable: restart their clients with this cluster's address";
 
-/// An operator who fences the source's producers with an ACL has fenced them here too.
-void note_copied_denials(const MetadataImage& image,
-                         const std::string& mirror,
-                         const Topics& topics,
-                         Report& report) {
-    const MirrorEntry entry(image, mirror);
-    for (const auto& [id, record] : image.acls) {
-        const security::Acl acl = controller::acl_of(*record);
-        const bool denies_writes =
-            acl.effect == security::Effect::deny && (acl.operation == security::Operation::write ||
-                                                     acl.operation == security::Operation::all);
-        const auto covers = [&acl](const metadata::TopicPtr& topic) {
-            return security::AclFilter{security::ResourceType::topic, topic->name,
-                                       security::PatternType::match}
-                .matches(acl);
-        };
-        if (denies_writes && entry.own_acl_id(id) == id && std::ranges::any_of(topics, covers))
-            report.note("this copied ACL denies writes here too: " + to_string(acl));
-    }
-}
-
-void note_losses(const MetadataImage& image,
-                 const std::vector<PartitionRow>& rows,
-                 Report& report) {
-    int64_t seconds = 0;
-    std::set<std::string_view> compacted;
-    for (const PartitionRow& row : rows) {
-        seconds = std::max(seconds, row.lag_seconds);
-        if (row.lag != 0 &&
-            text_in(image.config(metadata::ResourceType::topic, row.topic), "cleanup.policy")
-                .contains("compact"))
-            compacted.insert(row.topic);
-    }
-    const auto unknown = std::ranges::count_if(rows, [](const PartitionRow& row) {
-        return (row.state == "promoted" ? row.lag : row.lag_seconds) < 0;
-    });
-    report.note(unknown > 0
-                    ? fmt::format("the lag of {} partition(s) is unknown", unknown)
-                    : fmt::format("the lag is the last known one, up to {} s old", seconds + 1));
-    report.note("what has not arrived is given up, so a transaction can survive in part");
-    if (!compacted.empty())
-        report.note(
-            fmt::format("{} compacted topic(s), such as {}, may not have caught up, and then lack "
-                        "keys whose newer values lie ahead",
-                        compacted.size(), *compacted.begin()));
-}
-
 /// Not an obstacle, because waiting would not help.
-Status check_no_late_writes(const std::vector<PartitionRow>& rows) {
-    const auto is_late = [](const PartitionRow& row) { return row.lag > 0 || row.may_differ; };
-    const auto first = std::ranges::find_if(rows, is_late);
-    if (first == rows.end()) return {};
+Status check_no_late_writes(const Findings& findings) {
+    const auto first = std::ranges::find(findings, finding_kind::kLateRecords, &Finding::kind);
+    if (first == findings.end()) return {};
     return fail(
         ErrorCode::policy_violation,
-        fmt::format("the topics are promoted and writable, but {} partition(s) lack records, which "
-                    "will not be copied; first: {}-{}: {}",
-                    std::ranges::count_if(rows, is_late), first->topic, first->index.value(),
-                    first->reason));
+        fmt::format("the topics are promoted and writable, but {} of them lack records, which "
+                    "will not be copied; first: {}",
+                    std::ranges::count(findings, finding_kind::kLateRecords, &Finding::kind),
+                    first->text));
+}
+
+/// Of the topics that the command names.
+int64_t count_partitions(const MirrorView& view, auto predicate) {
+    int64_t count = 0;
+    for (const TopicView& topic : view.topics)
+        count += topic.is_named ? std::ranges::count_if(topic.partitions, predicate) : 0;
+    return count;
+}
+
+/// The rows of a failover keep the last known lag.
+void show_as_promoted(MirrorView& before, const MirrorView& after) {
+    std::map<PartitionKey, const PartitionView*> promoted;
+    for (const TopicView& topic : after.topics) {
+        for (const PartitionView& one : topic.partitions) promoted[one.key] = &one;
+    }
+    for (TopicView& topic : before.topics) {
+        for (PartitionView& row : topic.partitions) {
+            const PartitionView* const now = promoted[row.key];
+            row.state = "promoted";
+            row.missed = 0;
+            row.problem = now != nullptr && now->may_differ ? now->problem : "";
+            if (now == nullptr || now->log_end < 0)
+                row.problem = "its leader here does not respond";
+        }
+    }
+}
+
+/// The options that give another mirror the same settings; empty if all are defaults.
+std::string options_of(const Definition& mirror) {
+    std::string options;
+    for (const MirrorSetting& setting : kMirrorSettings) {
+        if (mirror.text(setting.name) != setting.default_value)
+            options += fmt::format(" --set '{}={}'", setting.name, mirror.text(setting.name));
+    }
+    return options;
 }
 
 /// The change of a partition's entry, if it needs one. Without `accepts_loss` a stopped one only tries again.
@@ -138,16 +126,19 @@ Commands::Commands(server::Frontend& frontend,
       syncers_(syncers),
       background_(background),
       reads_(destination.services()),
-      promotions_(destination.services()) {}
+      promotions_(destination.services()),
+      failovers_(destination.services()) {}
 
 void Commands::abort_fenced() {
     reads_.abort_fenced();
     promotions_.abort_fenced();
+    failovers_.abort_fenced();
 }
 
 Task<> Commands::close() {
     co_await reads_.close();
     co_await promotions_.close();
+    co_await failovers_.close();
 }
 
 Task<Result<Buffer>> Commands::serve(broker::ConsoleCall call) {
@@ -171,7 +162,7 @@ Task<Result<Buffer>> Commands::route(const Command& command, broker::ConsoleCall
         CO_TRY_STATUS(Definition::of(destination_.image(), command.name));
     const BrokerId syncing = syncing_broker(destination_.image());
     if (call.name != kCommandCall && syncing != destination_.services().node.id) {
-        call.name = kCommandCall;
+        if (command.verb != "failover") call.name = kCommandCall;
         if (command.verb == "promote" || command.verb == "delete") {
             auto result = co_await web::forward_call(promotions_, syncing, call,
                                                      destination_.now() + command.timeout + 10s);
@@ -188,7 +179,7 @@ Task<Result<Buffer>> Commands::route(const Command& command, broker::ConsoleCall
             report.note("groups and problems are unknown: " + result.error().detail);
         }
     }
-    const Status done = co_await run(command, report);
+    const Status done = co_await run(command, call, report);
     // A promotion that waits is repeated twice a second.
     const bool is_waiting = command.verb == "promote" && report.has_obstacle();
     if (!command.is_read_only() && command.executes && !is_waiting) record(call, command, done);
@@ -215,7 +206,9 @@ void Commands::record(const broker::ConsoleCall& call,
                                         in_quotes(principal), call.client_host));
 }
 
-Task<Status> Commands::run(const Command& command, Report& report) {
+Task<Status> Commands::run(const Command& command,
+                           const broker::ConsoleCall& call,
+                           Report& report) {
     const std::string& verb = command.verb;
     if (verb == "list") co_return co_await list(report);
     if (verb == "create" || verb == "alter") {
@@ -230,25 +223,26 @@ Task<Status> Commands::run(const Command& command, Report& report) {
     CO_TRY(const Definition mirror, Definition::of(destination_.image(), command.name));
     if (verb == "describe") co_return co_await describe(mirror, report);
     if (verb == "promote") co_return co_await promote(mirror, command, report);
-    if (verb == "failover") co_return co_await fail_over(mirror, command, report);
+    if (verb == "failover") co_return co_await fail_over(mirror, command, call, report);
     if (!command.executes)
         co_return fail(ErrorCode::invalid_request, "this command has no preview");
     if (verb == "pause" || verb == "resume")
         co_return co_await pause_or_resume(mirror, command, report);
     if (verb != "delete")
         co_return fail(ErrorCode::invalid_request, "this broker does not know the command");
+    co_return co_await remove(mirror, report);
+}
+
+Task<Status> Commands::remove(const Definition& mirror, Report& report) {
     // This is the last chance to learn what only the source has.
     if (syncers_.contains(mirror.name)) {
         const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
         co_await syncer->refresh();
     }
-    const auto rows =
-        co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
-    for (const PartitionRow& row : rows) {
-        if (row.lag > 0 || row.may_differ)
-            report.note(fmt::format("{}-{}: {}", row.topic, row.index.value(), row.reason));
-    }
-    report.add_sync_state(sync_state(mirror.name), destination_.now());
+    const Assessment found = co_await assess_now(mirror, Purpose::describe);
+    report.add_findings(found.findings);
+    if (const std::string options = options_of(mirror); !options.empty())
+        report.note("a new mirror does not inherit the settings of this one, which were" + options);
     CO_TRY_STATUS(co_await destination_.change(mirror, Operation::remove, Items()));
     (void)co_await destination_.survey(mirror.name);
     report.add_deleted(mirror.name);
@@ -259,41 +253,35 @@ const SyncState& Commands::sync_state(const std::string& mirror) const {
     return syncers_.contains(mirror) ? syncers_.at(mirror)->state() : no_state_;
 }
 
-Task<std::vector<PartitionRow>> Commands::rows_of(std::string mirror, Topics topics) {
-    const Survey survey = co_await destination_.survey(mirror);
-    co_return co_await rows_of(std::move(mirror), std::move(topics), survey);
-}
-
-Task<std::vector<PartitionRow>> Commands::rows_of(std::string mirror,
-                                                  Topics topics,
-                                                  const Survey& survey) {
-    auto work = [&, image = destination_.services().metadata.image_pointer(),
-                 ends = sync_state(mirror).source_ends, now = destination_.now()] {
-        return partition_rows(*image, topics, survey, ends, now);
-    };
-    co_return co_await run_on_worker(destination_.runtime(), work);
+Task<Assessment> Commands::assess_now(Definition mirror,
+                                      Purpose purpose,
+                                      std::optional<std::set<std::string>> named) {
+    Survey survey = co_await destination_.survey(mirror.name);
+    Observation seen{purpose, std::move(named), std::move(survey), sync_state(mirror.name)};
+    co_return co_await assess(destination_, std::move(mirror), std::move(seen));
 }
 
 Task<Status> Commands::list(Report& report) {
     for (const std::string& name : MirrorEntry::all_names(destination_.image())) {
-        const auto rows = co_await rows_of(name, MirrorEntry(destination_.image(), name).topics());
-        if (const auto mirror = Definition::of(destination_.image(), name))
-            report.add_mirror(*mirror, rows, sync_state(name).problems.size());
+        const Result<Definition> mirror = Definition::of(destination_.image(), name);
+        if (!mirror) continue;
+        const Assessment found = co_await assess_now(*mirror, Purpose::describe);
+        report.add_mirror(*mirror, found.view);
     }
     co_return Status();
 }
 
 Task<Status> Commands::describe(const Definition& mirror, Report& report) {
-    const auto rows =
-        co_await rows_of(mirror.name, MirrorEntry(destination_.image(), mirror.name).topics());
+    const Assessment found = co_await assess_now(mirror, Purpose::describe);
     auto write = [&] {
-        report.add_partitions(rows);
+        report.add_partitions(found.view);
+        report.add_mirror(mirror, found.view);
+        report.add_settings(mirror);
+        report.add_groups(found.view.sync, found.view.now);
+        report.add_findings(found.findings);
         return true;
     };
     (void)co_await run_on_worker(destination_.runtime(), write);
-    report.add_mirror(mirror, rows, sync_state(mirror.name).problems.size());
-    report.add_settings(mirror);
-    report.add_sync_state(sync_state(mirror.name), destination_.now());
     co_return Status();
 }
 
@@ -324,9 +312,21 @@ Task<Status> Commands::pause_or_resume(const Definition& mirror,
     CO_TRY_STATUS(co_await destination_.change(mirror, operation, std::move(items)));
     // So that a partition which stops again is shown as stopped.
     if (retries) CO_TRY_STATUS(co_await background_.sleep_for(2s));
-    const auto rows = co_await rows_of(mirror.name, topics);
-    report.add_partitions(rows);
-    const auto stopped = std::ranges::count(rows, "stopped", &PartitionRow::state);
+    const Assessment found = co_await assess_now(mirror, Purpose::describe, names_in(command));
+    report.add_partitions(found.view);
+    const auto count = [&found](std::string_view state) {
+        return count_partitions(found.view,
+                                [state](const auto& one) { return one.state == state; });
+    };
+    if (resumes && count("promoted") > 0) {
+        const std::string text = fmt::format(
+            "{} partition(s) are promoted, and are not copied any more: after a drill, run `ottla "
+            "mirror alter {} --adopt`",
+            count("promoted"), mirror.name);
+        if (count("mirroring") > 0) report.note(text);
+        if (count("mirroring") == 0) report.set_obstacle(text);
+    }
+    const int64_t stopped = count("stopped");
     if (resumes && stopped > 0)
         report.set_obstacle(
             fmt::format("{} partition(s) are still stopped, and may have the only copy of their "
@@ -340,30 +340,26 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
         co_return fail(ErrorCode::not_coordinator, "another broker is taking over the mirror");
     const std::shared_ptr<Syncer> syncer = syncers_.at(mirror.name);
     Status promoted;
+    std::optional<Findings> decisive;
     const bool is_repeated = is_promoted(destination_.image(), command);
     if (is_repeated) {
         co_await syncer->refresh();
     } else {
-        promoted = co_await syncer->promote(command);
+        promoted = co_await syncer->promote(command, decisive);
     }
     if (!promoted && promoted.error().code != ErrorCode::would_block) co_return promoted;
-    CO_TRY(const Topics topics, named_topics(destination_.image(), command));
-    const auto rows = co_await rows_of(mirror.name, topics);
-    if (promoted && command.executes) CO_TRY_STATUS(check_no_late_writes(rows));
-    report.add_partitions(rows);
-    note_copied_denials(destination_.image(), mirror.name, topics, report);
-    report.add_sync_state(syncer->state(), destination_.now());
-    for (const auto& [id, group] : syncer->state().groups) {
-        if (group.state == "moved")
-            report.note(fmt::format(
-                "group {} has members or commits here, so not all its offsets are copied",
-                in_quotes(id)));
-    }
+    CO_TRY_STATUS(named_topics(destination_.image(), command));
+    const Assessment found = co_await assess_now(mirror, Purpose::describe, names_in(command));
+    if (promoted && command.executes) CO_TRY_STATUS(check_no_late_writes(found.findings));
+    report.add_partitions(found.view);
+    report.add_groups(found.view.sync, found.view.now);
+    report.add_findings(decisive.value_or(found.findings));
     if (!promoted && command.executes)
         report.set_obstacle("nothing was promoted: " + promoted.error().detail);
     if (!promoted && !command.executes)
         report.note("the promotion would wait: " + promoted.error().detail);
-    if (const auto unknown = std::ranges::count(rows, -1, &PartitionRow::lag);
+    if (const int64_t unknown =
+            count_partitions(found.view, [](const auto& one) { return one.lag < 0; });
         is_repeated && unknown > 0)
         report.note(fmt::format(
             "{} partition(s) could not be checked for further records at the source", unknown));
@@ -372,29 +368,46 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
     co_return Status();
 }
 
-Task<Status> Commands::fail_over(const Definition& mirror, const Command& command, Report& report) {
+Task<std::optional<Findings>> Commands::request_findings(Command command,
+                                                         broker::ConsoleCall call) {
+    const BrokerId syncing = syncing_broker(destination_.image());
+    if (call.name == kCommandCall || syncing == destination_.services().node.id)
+        co_return std::nullopt;
+    command.executes = false;
+    call.name = kCommandCall;
+    call.params = Buffer::copy_of(std::string_view(command.encode()));
+    const auto preview =
+        co_await web::forward_call(failovers_, syncing, std::move(call), destination_.now() + 2s);
+    if (!preview) co_return std::nullopt;
+    auto parse = [&preview] { return findings_in(preview->text()); };
+    co_return co_await run_on_worker(destination_.runtime(), parse);
+}
+
+Task<Status> Commands::fail_over(const Definition& mirror,
+                                 const Command& command,
+                                 const broker::ConsoleCall& call,
+                                 Report& report) {
+    constexpr size_t kMaxOfKind = 20'000;
+    const std::optional<Findings> forwarded = co_await request_findings(command, call);
     const Survey before = co_await destination_.survey(mirror.name, 1s);
     CO_TRY(const Topics topics, named_topics(destination_.image(), command));
-    std::vector<PartitionRow> rows = co_await rows_of(mirror.name, topics, before);
-    note_losses(destination_.image(), rows, report);
-    note_copied_denials(destination_.image(), mirror.name, topics, report);
+    Observation seen{Purpose::fail_over, names_in(command), before, sync_state(mirror.name)};
+    Assessment found = co_await assess(destination_, mirror, seen);
+    report.add_findings(forwarded.value_or(found.findings), kMaxOfKind);
     if (command.executes) {
-        CO_TRY(const Survey after,
-               co_await switch_over(destination_, mirror, command, topics, before));
-        const std::vector<PartitionRow> now = co_await rows_of(mirror.name, topics, after);
-        for (size_t i = 0; i < rows.size(); ++i) {
-            rows[i].state = "promoted";
-            rows[i].reason = now[i].may_differ ? now[i].reason : "";
-            if (now[i].log_end < 0) rows[i].reason = "its leader here does not respond";
-        }
-        if (const auto down = std::ranges::count(now, -1, &PartitionRow::log_end); down > 0)
+        CO_TRY(seen.survey, co_await switch_over(destination_, mirror, command, topics, before));
+        const Assessment after = co_await assess(destination_, mirror, std::move(seen));
+        show_as_promoted(found.view, after.view);
+        if (const int64_t down =
+                count_partitions(after.view, [](const auto& one) { return one.log_end < 0; });
+            down > 0)
             report.set_obstacle(fmt::format(
                 "the topics are promoted, but the leaders of {} partition(s) do not respond",
                 down));
         const Status skipped = co_await skip_schema_ids(destination_, mirror, registry_);
         if (!skipped) report.note(skipped.error().detail);
     }
-    report.add_partitions(rows);
+    report.add_partitions(found.view);
     if (!report.has_obstacle())
         report.note(std::string(command.executes ? kSwitchedNote : kPreviewNote));
     co_return Status();

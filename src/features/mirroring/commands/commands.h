@@ -33,17 +33,23 @@ private:
     using Command = client::MirrorCommand;
 
     Task<Result<Buffer>> route(const Command& command, broker::ConsoleCall call);
-    Task<Status> run(const Command& command, Report& report);
+    Task<Status> run(const Command& command, const broker::ConsoleCall& call, Report& report);
     Task<Status> list(Report& report);
     Task<Status> describe(const Definition& mirror, Report& report);
     Task<Status> pause_or_resume(const Definition& mirror, const Command& command, Report& report);
     Task<Status> promote(const Definition& mirror, const Command& command, Report& report);
-    Task<Status> fail_over(const Definition& mirror, const Command& command, Report& report);
+    Task<Status> fail_over(const Definition& mirror,
+                           const Command& command,
+                           const broker::ConsoleCall& call,
+                           Report& report);
+    Task<Status> remove(const Definition& mirror, Report& report);
 
-    Task<std::vector<PartitionRow>> rows_of(std::string mirror, Topics topics);
-    Task<std::vector<PartitionRow>> rows_of(std::string mirror,
-                                            Topics topics,
-                                            const Survey& survey);
+    /// Of all topics, unless some are `named`.
+    Task<Assessment> assess_now(Definition mirror,
+                                Purpose purpose,
+                                std::optional<std::set<std::string>> named = {});
+    /// Those of a preview on the syncing broker, if that is another one and responds at once.
+    Task<std::optional<Findings>> request_findings(Command command, broker::ConsoleCall call);
     /// Empty unless this is the syncing broker. Valid until the next suspension.
     [[nodiscard]] const SyncState& sync_state(const std::string& mirror) const;
     void record(const broker::ConsoleCall& call,
@@ -59,6 +65,7 @@ private:
     /// Responses come in order, and a promotion may wait for the source.
     broker::BrokerLinks reads_;
     broker::BrokerLinks promotions_;
+    broker::BrokerLinks failovers_;
     size_t running_reads_ = 0;
 };
 

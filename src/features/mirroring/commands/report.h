@@ -11,32 +11,15 @@
 
 namespace ottla::mirroring {
 
-struct PartitionRow {
-    std::string topic;
-    PartitionIndex index;
-    std::string_view state;
-    /// -1 where it is not known.
-    int64_t source_end = -1;
-    int64_t log_end = -1;
-    int64_t lag = -1;
-    int64_t lag_seconds = -1;
-    std::string reason{};
-    /// It was promoted although the source may have other records below the local end.
-    bool may_differ = false;
-};
-
-std::vector<PartitionRow> partition_rows(const MetadataImage& image,
-                                         const Topics& topics,
-                                         const Survey& survey,
-                                         const Offsets& source_ends,
-                                         Instant now);
-
 struct TopicRow {
     std::string topic;
     int64_t partitions = 0;
     std::string_view state;
     std::string reason{};
 };
+
+/// Nothing for the report of a broker that has no findings yet.
+std::optional<Findings> findings_in(std::string_view report);
 
 class Report {
 public:
@@ -46,15 +29,15 @@ public:
     /// The command has not done all that it should, and exits with 1.
     void set_obstacle(std::string text) { obstacle_ = std::move(text); }
     [[nodiscard]] bool has_obstacle() const { return !obstacle_.empty(); }
-    void add_partitions(const std::vector<PartitionRow>& rows);
+    /// Of the topics that the command names.
+    void add_partitions(const MirrorView& view);
     void add_topics(const std::vector<TopicRow>& rows);
     void add_settings(const Definition& mirror);
-    /// The groups, and the problems as notes.
-    void add_sync_state(const SyncState& state, Instant now);
+    void add_groups(const SyncState& state, Instant now);
+    /// As rows and as notes. Beyond `max_of_kind`, the findings of a kind are only counted.
+    void add_findings(const Findings& findings, size_t max_of_kind = 100);
     /// One row of the list of mirrors.
-    void add_mirror(const Definition& mirror,
-                    const std::vector<PartitionRow>& rows,
-                    size_t problems);
+    void add_mirror(const Definition& mirror, const MirrorView& view);
     void add_deleted(const std::string& name) {
         mirrors_.open('{').key("deleted").text(name).close('}');
     }

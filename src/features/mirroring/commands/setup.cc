@@ -13,6 +13,7 @@
 #include "config/node_facts.h"
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
+#include "metadata/topic_guards.h"
 #include "protocol/fetch.h"
 
 namespace ottla::mirroring {
@@ -73,7 +74,13 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
     }
     if (!command.source.empty()) values[key::kSource] = command.source;
     if (reopens(command)) values.erase(key::kFinished);
-    if (names_setting(command, key::kRegistryUrl)) values.erase(key::kSchemasFinal);
+    if (names_setting(command, key::kRegistryUrl) || command.adopts)
+        values.erase(key::kSchemasFinal);
+    // The option wins over the client file.
+    if (!command.login.empty() && !names_setting(command, key::kRegistryUrl)) {
+        TRY(const client::MirrorLogin login, client::MirrorLogin::decode(command.login));
+        if (!login.registry_url.empty()) values[key::kRegistryUrl] = login.registry_url;
+    }
     return {};
 }
 
@@ -95,6 +102,17 @@ Result<Definition> configured_definition(const Settings& configured,
     TRY(Definition made, Definition::parse(command.name, std::move(values), "{}"));
     TRY_STATUS(made.access(configured));
     return made;
+}
+
+/// The value of kConflicts.
+std::string ids_of_conflicts(const std::vector<NewTopic>& topics) {
+    constexpr size_t kMaxBytes = 20'000;
+    std::string ids;
+    for (const NewTopic& one : topics) {
+        if (!one.status && one.item.values.contains(MirrorChange::kTopicId))
+            ids += (ids.empty() ? "" : ",") + one.item.values.at(MirrorChange::kTopicId);
+    }
+    return ids.size() > kMaxBytes ? "*" : ids;
 }
 
 /// A throttle or an exclusion has to work while the source is down.
@@ -172,23 +190,104 @@ Task<Status> Setup::run(Background& background) {
     for (const Status& one : results) {
         if (!one) co_return rejected(printable(one.error().detail, 1000) + "; nothing was changed");
     }
-    for (std::string& note : topics_.notes()) report_.note(std::move(note));
-    if (command_.executes) {
-        CO_TRY_STATUS(co_await store());
-        const Status created = co_await topics_.create(fresh_);
-        if (!created) report_.note("the topics will be created later: " + created.error().detail);
-        const Status adopted = co_await adopt(background);
-        if (!adopted)
-            report_.set_obstacle(
-                fmt::format("mirror {} runs, but {}", mirror_.name, adopted.error().detail));
-        const Survey survey = co_await destination_.survey(mirror_.name);
-        for (std::string& note : notes_on_older_records(destination_.image(), mirror_.name, survey))
-            report_.note(std::move(note));
+    Assessment plan = co_await assess_plan();
+    const Finding* const blocker = first_blocker(plan.findings, command_.accepts_loss);
+    if (blocker != nullptr && command_.executes) {
+        report_.add_findings(plan.findings);
+        report_topics(false);
+        report_.set_obstacle(
+            "nothing was changed, because the adopted topics would lose records: follow the advice "
+            "above, or add --accept-loss");
+        co_return Status();
     }
-    report_topics();
+    if (command_.executes) CO_TRY_STATUS(co_await apply(background, plan));
+    report_.add_findings(plan.findings);
+    report_topics(command_.executes);
     report_.note(command_.executes ? fmt::format("mirror {} was {}", mirror_.name,
                                                  command_.verb == "create" ? "created" : "altered")
                                    : "this was a dry run: nothing was changed");
+    co_return Status();
+}
+
+Task<Assessment> Setup::assess_plan() {
+    Observation seen{.purpose = Purpose::set_up, .sync = state_, .adopts = command_.adopts};
+    seen.sync.settings = topics_.differences();
+    Survey local;
+    if (!adopted_.empty()) local = co_await destination_.survey(kAllPartitions);
+    const MetadataImage& image = destination_.image();
+    const Settings& brokers = destination_.services().metadata.settings();
+    std::vector<PlannedTopic> planned;
+    for (const NewTopic& one : fresh_) {
+        if (!one.status) continue;
+        const Retention ours = Retention::of(brokers, one.item.values);
+        planned.push_back(
+            {one.item.name,
+             static_cast<size_t>(number_in(one.item.values, MirrorChange::kReplicas).value_or(1)),
+             cluster_.find(one.item.name)->replicas, false, ours, ours,
+             Retention::of(brokers, overridden(one.item.values, one.retention))});
+    }
+    for (const NewTopic& one : adopted_) {
+        const metadata::TopicPtr topic = image.topic(one.item.name);
+        if (!topic) continue;
+        const auto may_have_records = [&](const auto& partition) {
+            const auto status = local.find({topic->id, partition.first});
+            return status == local.end() || status->second.high_watermark > Offset{0};
+        };
+        const ConfigValues& current = image.config(metadata::ResourceType::topic, topic->name);
+        planned.push_back(
+            {topic->name, replicas_of(*topic), cluster_.find(topic->name)->replicas,
+             metadata::check_unprotected(image, topic->name, {}) &&
+                 std::ranges::any_of(topic->partitions, may_have_records),
+             Retention::of(brokers, current),
+             Retention::of(brokers, overridden(current, copied_settings_[topic->name])),
+             Retention::of(brokers, overridden(current, one.retention))});
+        seen.adopted.insert(topic->name);
+    }
+    // The topics that the mirror has already are judged afterwards.
+    seen.named.emplace();
+    co_return co_await assess(destination_, mirror_, std::move(seen), std::move(planned));
+}
+
+/// It adds to the plan's findings what the comparison of the logs has shown.
+Task<Status> Setup::apply(Background& background, Assessment& plan) {
+    CO_TRY_STATUS(co_await store());
+    const Status created = co_await topics_.create(fresh_);
+    if (!created) report_.note("the topics will be created later: " + created.error().detail);
+    Status adopted = co_await adopt_acls(plan.view);
+    Status topics = co_await adopt(background);
+    if (!topics) adopted = std::move(topics);
+    if (!adopted)
+        report_.set_obstacle(
+            fmt::format("mirror {} runs, but {}", mirror_.name, adopted.error().detail));
+    Survey survey = co_await destination_.survey(mirror_.name);
+    Observation seen{.purpose = Purpose::set_up, .survey = std::move(survey)};
+    Assessment after = co_await assess(destination_, mirror_, std::move(seen));
+    plan.findings.insert(plan.findings.begin(), after.findings.begin(), after.findings.end());
+    for (const TopicView& topic : after.view.topics) {
+        if (command_.adopts && topic.state == MirrorState::promoted)
+            report_.note(fmt::format(
+                "topic {} stays promoted, and is not copied: to copy it anew, delete it here first",
+                topic.name));
+    }
+    co_return Status();
+}
+
+Task<Status> Setup::adopt_acls(const MirrorView& view) {
+    constexpr size_t kMaxItems = 1000;
+    std::vector<Items> changes;
+    for (const LocalAcl& local : view.acls) {
+        if (!command_.adopts || !is_adopted_acl(view, local)) continue;
+        if (changes.empty() || changes.back().size() == kMaxItems) changes.emplace_back();
+        changes.back().push_back({to_string(local.id)});
+    }
+    for (Items& items : changes) {
+        const auto done =
+            co_await destination_.change(mirror_, Operation::adopt_acls, std::move(items));
+        if (!done)
+            co_return rejected(
+                fmt::format("the ACLs were not adopted ({}): run `ottla mirror alter {} --adopt`",
+                            done.error().detail, mirror_.name));
+    }
     co_return Status();
 }
 
@@ -238,7 +337,7 @@ Task<Status> Setup::check_source() {
     if (command_.verb == "create")
         report_.note(
             fmt::format("not copied: {}users and passwords, quotas, the settings of brokers and "
-                        "groups, and aborted records",
+                        "consumer groups, and aborted records",
                         mirror_.text("acls.enable") == "true" ? "ACLs on the cluster, "
                                                               : "ACLs (acls.enable=false), "));
     co_return Status();
@@ -302,7 +401,7 @@ Task<Status> Setup::check_fetches() {
 }
 
 Task<Status> Setup::check_topics() {
-    CO_TRY(fresh_, co_await topics_.find_new(cluster_, reopens(command_)));
+    CO_TRY(fresh_, co_await topics_.find_new(cluster_, reopens(command_), command_.adopts));
     std::set<std::string> forbidden;
     for (const NewTopic& one : fresh_) {
         if (!one.status && one.status.error().code == ErrorCode::topic_authorization_failed)
@@ -338,7 +437,8 @@ Task<Status> Setup::check_topics() {
 
 Task<Status> Setup::check_groups() {
     if (!mirror_.groups.include) co_return Status();
-    SourceGroups found = co_await source_.groups(cluster_, mirror_.groups, false);
+    SourceGroups found = co_await source_.groups(
+        cluster_, mirror_.groups, mirror_.plain_names("groups.include", mirror_.groups), false);
     if (found.status && found.groups.empty()) {
         const auto sample = co_await source_.read_offsets(
             cluster_.brokers.begin()->second, sample_name(mirror_.text("groups.include")), false);
@@ -358,11 +458,13 @@ Task<Status> Setup::check_acls() {
     if (mirror_.text("acls.enable") != "true") co_return Status();
     if (destination_.services().metadata.access().authorizer() == nullptr)
         co_return rejected("acls.enable: this cluster has no authorizer");
-    const auto acls = co_await source_.acls();
+    auto acls = co_await source_.acls();
     if (!acls) co_return rejected("acls.enable: " + acls.error().detail);
     std::set<std::string> principals;
     for (const security::Acl& acl : *acls) principals.insert(acl.principal);
     principals.erase("User:*");
+    std::ranges::sort(*acls);
+    state_.source_acls = std::make_shared<const std::vector<security::Acl>>(*std::move(acls));
     for (const auto& [user, credential] : destination_.image().scram_credentials)
         principals.erase("User:" + user.first);
     if (!principals.empty())
@@ -384,7 +486,9 @@ Task<Status> Setup::check_schemas() {
         co_return rejected(
             fmt::format("schema.registry.url: mirror {} already copies schemas", other));
     const Status usable = co_await schemas_.check();
-    if (!usable) co_return rejected("schema.registry.url: " + usable.error().detail);
+    if (!usable)
+        co_return rejected("schema.registry.url: " + usable.error().detail +
+                           " (to import no schemas, add --set schema.registry.url=)");
     co_return Status();
 }
 
@@ -431,9 +535,12 @@ Task<Status> Setup::read_adopted_settings() {
                     fmt::format("the source still copies topic {} from this cluster: promote its "
                                 "mirror {} first",
                                 name, in_quotes(theirs.mirror)));
+            TopicSettings plan = plan_settings(mirror_, local, *config);
+            one.retention = std::move(plan.retention);
             one.item.values.merge(longer_retention(
                 local, destination_.image().config(metadata::ResourceType::topic, name),
-                plan_settings(mirror_, local, *config).copied));
+                plan.copied));
+            copied_settings_[name] = std::move(plan.copied);
         }
     }
     co_return Status();
@@ -446,6 +553,8 @@ Task<Status> Setup::store() {
     const bool has_login = changes_access(command_) || command_.set.contains(key::kRegistryUrl);
     if (has_login) items.push_back({MirrorChange::kLogin, mirror_.login_values()});
     MirrorChange::Item& definition = items.front();
+    if (const std::string conflicts = ids_of_conflicts(fresh_); creates && !conflicts.empty())
+        definition.values[kConflicts] = conflicts;
     if (!creates) {
         // A login is stored together with the addresses that it was given for.
         std::erase_if(definition.values,
@@ -454,7 +563,7 @@ Task<Status> Setup::store() {
             if (has_login) definition.values[address] = mirror_.text(address);
         }
         if (reopens(command_)) definition.removed.emplace_back(key::kFinished);
-        if (names_setting(command_, key::kRegistryUrl))
+        if (names_setting(command_, key::kRegistryUrl) || command_.adopts)
             definition.removed.emplace_back(key::kSchemasFinal);
     }
     const Operation operation = creates ? Operation::create : Operation::alter;
@@ -489,7 +598,11 @@ Task<Status> Setup::adopt(Background& background) {
                         rejected(fmt::format("partition {}: {}", index, survey.at(key).reason));
                 if (index >= std::ssize(cluster_.find(topic->name)->partitions))
                     one.status = rejected(fmt::format("the source has no partition {}", index));
-                if (!is_confirmed(survey, key, began))
+                // The leader stores the result of the comparison a moment later.
+                if (!is_confirmed(survey, key, began) ||
+                    MirrorEntry(destination_.image(), mirror_.name)
+                        .of(topic->id, key.index)
+                        .contains(key::kUnconfirmed))
                     (one.status ? unknown : stopped).insert(topic->name);
             }
         }
@@ -507,7 +620,7 @@ Task<Status> Setup::adopt(Background& background) {
     co_return Status();
 }
 
-void Setup::report_topics() {
+void Setup::report_topics(bool is_done) {
     std::vector<TopicRow> rows;
     const auto add = [&rows](const NewTopic& one, std::string_view state,
                              std::string_view otherwise) {
@@ -517,8 +630,7 @@ void Setup::report_topics() {
     };
     for (const NewTopic& one : fresh_)
         add(one, "new", one.item.values.contains(MirrorChange::kTopicId) ? "conflict" : "failed");
-    for (const NewTopic& one : adopted_)
-        add(one, command_.executes ? "adopted" : "not compared", "stopped");
+    for (const NewTopic& one : adopted_) add(one, is_done ? "adopted" : "not compared", "stopped");
     std::ranges::sort(rows, {}, &TopicRow::topic);
     report_.add_topics(rows);
 }

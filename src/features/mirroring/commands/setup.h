@@ -41,9 +41,13 @@ private:
     Task<Status> check_schemas();
     Task<Status> choose_adopted();
     Task<Status> read_adopted_settings();
+    /// Before anything is changed.
+    Task<Assessment> assess_plan();
+    Task<Status> apply(Background& background, Assessment& plan);
+    Task<Status> adopt_acls(const MirrorView& view);
     Task<Status> store();
     Task<Status> adopt(Background& background);
-    void report_topics();
+    void report_topics(bool is_done);
 
     Destination& destination_;
     const client::MirrorCommand& command_;
@@ -56,6 +60,9 @@ private:
     SourceMetadata cluster_;
     std::vector<NewTopic> fresh_;
     std::vector<NewTopic> adopted_;
+    /// The settings that an adopted topic is going to copy, by its name.
+    std::map<std::string, ConfigValues> copied_settings_;
+    SyncState state_;
     Event checked_;
 };
 

@@ -79,7 +79,10 @@ Result<Selection> select_batches(const Fetched& fetched, Offset from, const Test
     for (; step == BatchStep::batch && has_valid_header(cursor.batch(), previous_end);
          step = cursor.next()) {
         const BatchView& batch = cursor.batch();
-        if (batch.offset_end() > stable) return selection;
+        // Event Hubs reports a last stable offset below the end. Only a transaction's records can be undecided.
+        const bool is_decided = !batch.is_transactional() || batch.is_control();
+        if (batch.offset_end() > (is_decided ? Offset{fetched.high_watermark} : stable))
+            return selection;
         previous_end = batch.offset_end();
         const bool is_marker = batch.is_control() && is_transaction_marker(batch);
         // Other control batches do not end a transaction.

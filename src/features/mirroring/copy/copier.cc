@@ -8,6 +8,7 @@
 
 #include "base/time_slice.h"
 #include "client/offsets.h"
+#include "features/mirroring/findings/view.h"
 #include "metadata/topic_guards.h"
 #include "ottla/fan_out.h"
 #include "ottla/log.h"
@@ -171,7 +172,7 @@ bool Copier::review(LedPartition& led, replication::Partition& partition, CopyTo
     totals.add({1, led.is_paused ? 1 : 0, status.is_stopped ? 1 : 0,
                 std::max<int64_t>(status.source_end - partition.high_watermark(), 0),
                 led.is_paused || status.is_stopped ? 0 : status.lag_seconds(destination_.now()),
-                status.missed});
+                is_purged_topic(led.name.topic) ? 0 : status.missed});
     if (led.copy.entry() != led.stored) needs_store_.notify_all();
     if (led.fetcher != nullptr) follow_log_start(led, partition, status.missed > 0);
     if (partition.high_watermark() >= led.awaited_end) {
@@ -353,6 +354,7 @@ Task<> Copier::metadata_loop() {
         const Status read = co_await read_metadata(of_all);
         source_problem_ = read ? "" : read.error().detail;
         if (read) co_await read_ranges();
+        if (read && of_all) co_await read_starts();
         if (of_all) all_due = destination_.now() + kMetadataMaxAge;
         needs_review_.notify_all();
         const Duration backoff = read ? 100ms : 1s;
@@ -423,6 +425,27 @@ Task<> Copier::read_ranges() {
         led->copy.learn_range(starts.at(led->name), ends.at(led->name), local_log(*partition),
                               destination_.now());
         if (ends.at(led->name) >= partition->log().log_end()) led->retry_at = {};
+    }
+}
+
+Task<> Copier::read_starts() {
+    std::vector<LedPartitionPtr> wanted;
+    std::vector<TopicPartition> names;
+    const std::vector<LedPartitionPtr> all = co_await all_led();
+    TimeSlice slice(destination_.runtime());
+    for (const LedPartitionPtr& led : all) {
+        if (slice.is_over()) co_await slice.yield();
+        replication::Partition* const partition = led->find(services_);
+        if (partition == nullptr || led->fetcher == nullptr) continue;
+        PartitionStatus status;
+        led->copy.report(local_log(*partition), status);
+        if (status.only_at_source == 0 || led->has_fetched_start) continue;
+        wanted.push_back(led);
+        names.push_back(led->name);
+    }
+    const auto starts = co_await source_.offsets(cluster_, names, client::kLogStart);
+    for (const LedPartitionPtr& led : wanted) {
+        if (starts.contains(led->name)) led->copy.learn_start(starts.at(led->name));
     }
 }
 

@@ -76,6 +76,8 @@ private:
     Task<> metadata_loop();
     Task<Status> read_metadata(bool of_all);
     Task<> read_ranges();
+    /// Of the partitions that seem to start later than their source.
+    Task<> read_starts();
     Task<> store_loop();
     void log_change(const LedPartition& led, const ConfigValues& entry) const;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/mirroring/copy/fetcher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -22,6 +24,13 @@ constexpr int32_t kMaxResponseBytes = 16 * 1024 * 1024;
 /// Batches are appended one after another, so each must not wait for a commit of its own.
 constexpr size_t kAdmissionBytes = 1024UZ * 1024;
 constexpr Duration kIdleTimeout = 10s;
+/// Below the stall timeout of the connection.
+constexpr Duration kMaxFetchWait = 12s;
+constexpr Duration kMinBackoff = 2ms;
+constexpr Duration kMaxBackoff = 500ms;
+
+/// A partition that joins a fetcher has to wait for the request in progress.
+Duration usual_wait(const Fetcher::Target& target) { return target.is_for_backlog ? 100ms : 500ms; }
 
 template <class Item>
 void rotate_by(std::vector<Item>& items, uint64_t count) {
@@ -61,6 +70,7 @@ Fetcher::Fetcher(const broker::Services& services,
       limits_(limits),
       target_(std::move(target)),
       connector_(services.ports, options),
+      max_wait_(usual_wait(target_)),
       changed_(runtime_) {}
 
 bool Fetcher::needs_comparison(const LedPartition& led) const {
@@ -142,7 +152,7 @@ Task<Status> Fetcher::fetch_until_idle() {
 
 protocol::FetchRequest Fetcher::next_request() {
     protocol::FetchRequest request;
-    request.max_wait_ms = target_.is_for_backlog ? 100 : 500;
+    request.max_wait_ms = static_cast<int32_t>(max_wait_ / 1ms);
     request.min_bytes = 1;
     request.isolation_level = static_cast<int8_t>(client::Isolation::read_committed);
     response_bytes_ = std::min(response_bytes_, limits_.max_response_bytes());
@@ -172,6 +182,7 @@ Task<Status> Fetcher::fetch_once() {
     if (code != ErrorCode::none && code != ErrorCode::fetch_session_id_not_found)
         co_return std::unexpected(source_error(response.error_code));
     int64_t bytes = 0;
+    has_progress_ = false;
     std::set<PartitionKey> seen;
     TimeSlice slice(runtime_);
     for (const auto& topic : std::exchange(response.responses, {})) {
@@ -195,17 +206,39 @@ Task<Status> Fetcher::fetch_once() {
     session_.take_response(response);
     if (took < 1s && bytes > response_bytes_ / 2) response_bytes_ *= 2;
     if (took > 2s) response_bytes_ /= 2;
-    // A source that does not hold an empty fetch must not make this shard spin.
-    const int32_t pause_ms = bytes == 0 && took < 1ms ? 5 : 0;
-    co_await wait_for_quotas(std::max(response.throttle_time_ms, pause_ms), bytes);
+    co_await wait_for_quotas(std::max<Duration>(response.throttle_time_ms * 1ms, pace(took)),
+                             bytes);
     co_return Status();
 }
 
-Task<> Fetcher::wait_for_quotas(int32_t throttle_ms, int64_t bytes) {
+Duration Fetcher::pace(Duration took) {
+    const bool has_timed_out = took >= max_wait_ * 3 / 4;
+    bool is_starved = false;
+    for (auto at = members_.begin(); (has_timed_out || !has_progress_) && at != members_.end();
+         ++at) {
+        LedPartition& led = *at->second;
+        if (!led.copy.expects_records()) continue;
+        is_starved = true;
+        if (has_progress_ || (max_wait_ < 1s && backoff_ < kMaxBackoff)) break;
+        led.problem = fmt::format(
+            "the source sends no records from offset {} on, although it has them; its remote "
+            "store may be slow",
+            led.copy.fetch_offset().value());
+    }
+    if (has_timed_out && is_starved) {
+        max_wait_ = std::min(2 * max_wait_, kMaxFetchWait);
+    } else if (has_timed_out || took < usual_wait(target_) / 2) {
+        max_wait_ = usual_wait(target_);
+    }
+    if (has_progress_ || has_timed_out) return backoff_ = {};
+    // The source has responded at once with nothing new. The first time, that may have been a new high watermark.
+    return std::exchange(backoff_, std::clamp(2 * backoff_, kMinBackoff, kMaxBackoff));
+}
+
+Task<> Fetcher::wait_for_quotas(Duration pause, int64_t bytes) {
     const int64_t rate = mirror_.max_bytes_per_second;
     const Duration own = co_await limits_.charge(mirror_.name, rate, bytes);
-    const Instant until =
-        runtime_.now() + std::max<Duration>(own, std::min<Duration>(throttle_ms * 1ms, 5min));
+    const Instant until = runtime_.now() + std::max<Duration>(own, std::min<Duration>(pause, 5min));
     while (!has_ended_ && runtime_.now() < until && rate == mirror_.max_bytes_per_second) {
         auto stopped = changed_.wait();
         (void)co_await with_deadline(runtime_, stopped, std::min(until, runtime_.now() + 1s));
@@ -216,6 +249,7 @@ Task<> Fetcher::take(PartitionKey key, const Fetched& fetched, Instant sent) {
     const auto member = members_.find(key);
     if (member == members_.end() || session_.requested(key) == nullptr) co_return;
     const LedPartitionPtr led = member->second;
+    const Offset before = led->copy.fetch_offset();
     led->is_appending = true;
     const Status appended = co_await append(*led, fetched, sent);
     led->is_appending = false;
@@ -223,6 +257,8 @@ Task<> Fetcher::take(PartitionKey key, const Fetched& fetched, Instant sent) {
     if (led->fetcher != this) co_return;
     if (!appended) co_return drop(*led, appended.error());
     led->problem.clear();
+    led->has_fetched_start = fetched.log_start_offset > 0;
+    has_progress_ = has_progress_ || led->copy.fetch_offset() != before;
     want(*led);
 }
 

@@ -54,7 +54,9 @@ private:
     protocol::FetchRequest next_request();
     Task<Status> append(LedPartition& led, const Fetched& fetched, Instant sent);
     Task<> take(PartitionKey key, const Fetched& fetched, Instant sent);
-    Task<> wait_for_quotas(int32_t throttle_ms, int64_t bytes);
+    /// Sets the wait of the next request, and returns the pause before it.
+    Duration pace(Duration took);
+    Task<> wait_for_quotas(Duration pause, int64_t bytes);
     void want(const LedPartition& led);
     void drop(LedPartition& led, const Error& why);
 
@@ -75,6 +77,11 @@ private:
     std::map<SourceName, Uuid> local_ids_;
     /// It follows what the link delivers.
     int64_t response_bytes_ = 256LL * 1024;
+    /// A partition has advanced with the last response.
+    bool has_progress_ = false;
+    /// The request's max_wait_ms. It grows until the source can read its remote store in that time.
+    Duration max_wait_;
+    Duration backoff_{};
     Instant confirmed_at_ = kLongAgo;
     FairAccount account_;
     size_t admitted_bytes_ = 0;

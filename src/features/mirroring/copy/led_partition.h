@@ -47,6 +47,8 @@ struct LedPartition {
     Instant retry_at{};
     bool needs_metadata = true;
     bool needs_range = false;
+    /// The last fetch response had a log start above zero, so the source does report it.
+    bool has_fetched_start = false;
     /// The last batch with records, from the remote store, until a comparison takes it.
     std::optional<Buffer> remote_last{};
     /// A recent log end and its time. Fetching pauses while the followers are slow to reach it.

@@ -73,7 +73,9 @@ Status PartitionCopy::compare(const Fetched& fetched,
         return stop(
             "the source no longer has the last local records, so nothing shows that its log "
             "continues this one");
-    entry_.erase(key::kUnconfirmed);
+    // The source deleted those records while it was another log, so that says nothing about this one.
+    if (entry_.erase(key::kUnconfirmed) > 0 && log.start < std::min(source_start_, log.end))
+        entry_[kKeptBelow] = std::to_string(source_start_.value());
     const Offset known = std::max({log.end, position_, stored(key::kMissedEnd)});
     const bool is_new = log.end == Offset{0} && position_ == kNoOffset;
     if (floor_ > known && !is_new && !faults_.planted("mirror-misses-silently")) {
@@ -161,7 +163,7 @@ void PartitionCopy::confirm(Instant sent) {
 
 void PartitionCopy::learn_range(Offset start, Offset end, const LocalLog& log, Instant now) {
     CHECK(!comparison_ && !copying_since_, "the range is read between two attempts");
-    floor_ = std::min(start, end);
+    listed_start_ = floor_ = std::min(start, end);
     source_end_ = end;
     if (end >= log.end || log.end <= stored(key::kAcceptedEnd)) return shorter_since_.reset();
     if (!shorter_since_) shorter_since_ = now;
@@ -186,7 +188,8 @@ void PartitionCopy::report(const LocalLog& log, PartitionStatus& status) {
     status.confirmed_at = confirmed_at_;
     status.complete_at = complete_at_;
     if (confirmed_at_ != kLongAgo)
-        status.only_at_source = std::max<int64_t>(log.start - source_start_, 0);
+        status.only_at_source =
+            std::max<int64_t>(log.start - std::max(source_start_, listed_start_), 0);
     status.missed = stored(key::kMissed).value();
     status.reason = text_in(entry_, is_stopped() ? key::kStopped : key::kUnconfirmed);
     status.is_stopped = !status.reason.empty();
@@ -198,8 +201,9 @@ void PartitionCopy::report(const LocalLog& log, PartitionStatus& status) {
 }
 
 Offset PartitionCopy::wanted_start(const LocalLog& log, bool follows) const {
-    const Offset start =
-        follows && copying_since_ ? std::max(source_start_, first_offset_) : first_offset_;
+    const Offset start = follows && copying_since_ && source_start_ > stored(kKeptBelow)
+                             ? std::max(source_start_, first_offset_)
+                             : first_offset_;
     return start <= log.high_watermark ? start : kNoOffset;
 }
 

@@ -44,6 +44,9 @@ public:
     /// From ListOffsets, which a new leader does not serve before it knows its high watermark.
     void learn_range(Offset start, Offset end, const LocalLog& log, Instant now);
 
+    /// From ListOffsets, for a source whose fetch responses lack the log start.
+    void learn_start(Offset start) { listed_start_ = start; }
+
     /// Brings the lag up to date, and fills in the status from `reached` on.
     void report(const LocalLog& log, PartitionStatus& status);
     /// Where the local log should start. Unless it `follows` the source, that deletes no record.
@@ -55,6 +58,10 @@ public:
     /// It has not had all that the source could send for some seconds, or ever.
     [[nodiscard]] bool is_catching_up() const {
         return confirmed_at_ - drained_at_ >= std::chrono::seconds(5) || drained_at_ == kLongAgo;
+    }
+    /// The source has reported records at the fetch offset that it could send.
+    [[nodiscard]] bool expects_records() const {
+        return (comparison_ || copying_since_) && fetch_offset() < source_stable_;
     }
     /// What the metadata should have. While that differs, `begin` has to wait.
     [[nodiscard]] const ConfigValues& entry() const { return entry_; }
@@ -87,6 +94,7 @@ private:
     /// The source's log start from `learn_range`, and from the last response.
     Offset floor_{0};
     Offset source_start_{0};
+    Offset listed_start_{0};
     Offset source_stable_ = kNoOffset;
     Offset source_end_ = kNoOffset;
     /// Those that the copy has not reached, oldest first.

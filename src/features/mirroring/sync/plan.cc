@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/mirroring/sync/plan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/coordinator_topics.h"
+#include "base/printable.h"
+#include "base/resource_settings.h"
 #include "base/settings/access.h"
+#include "base/settings/requests.h"
 #include "base/settings/topic.h"
 #include "base/uuid.h"
 #include "controller/access_rules.h"
@@ -18,6 +19,7 @@ namespace {
 
 /// Of DescribeConfigs.
 constexpr int8_t kSetOnTopic = 1;
+constexpr int8_t kSetOnGroup = 8;
 
 /// They are copied also where the source's brokers supply them, because the defaults here may keep less.
 constexpr std::string_view kEffectiveSettings[] = {
@@ -30,12 +32,12 @@ bool is_effective_setting(std::string_view name) {
     return std::ranges::count(kEffectiveSettings, name) > 0;
 }
 
+}  // namespace
+
 bool is_copied_acl(const security::Acl& acl) {
     using enum security::ResourceType;
     return acl.resource == topic || acl.resource == group || acl.resource == transactional_id;
 }
-
-}  // namespace
 
 bool is_selected(const Definition& mirror,
                  const Settings& local,
@@ -61,6 +63,9 @@ TopicSettings plan_settings(const Definition& mirror,
             tiering[entry.name] = *entry.value;
         if (entry.name == "ottla.deletion.protection" && entry.value == "true")
             plan.initial[entry.name] = "true";
+        if ((entry.name == "cleanup.policy" || entry.name.starts_with("retention.")) &&
+            check_topic_setting(entry.name, *entry.value))
+            plan.retention[entry.name] = *entry.value;
         const bool is_own = entry.config_source == kSetOnTopic;
         if ((!is_own && !is_effective_setting(entry.name)) ||
             !metadata::is_copied_setting(mirror.values, entry.name))
@@ -114,27 +119,55 @@ ConfigValues longer_retention(const Settings& local,
     return longer;
 }
 
-std::vector<std::string> notes_on_older_records(const MetadataImage& image,
-                                                const std::string& mirror,
-                                                const Survey& survey) {
-    std::vector<std::string> notes;
-    Uuid previous;
-    for (const auto& [partition, status] : survey) {
-        if (status.only_at_source == 0 ||
-            std::exchange(previous, partition.topic_id) == partition.topic_id)
-            continue;
-        const metadata::TopicPtr topic = image.topic(partition.topic_id);
-        if (topic && MirrorEntry(image, mirror).of(topic->id).contains(key::kAdoptedAt))
-            notes.push_back(
-                fmt::format("{}-{} starts {} offset(s) later than at the source, and those older "
-                            "records are not copied: "
-                            "{}",
-                            topic->name, partition.index.value(), status.only_at_source,
-                            MirroredTopic(image, topic->name).is_read_only()
-                                ? "to get them, delete the local topic before it is promoted"
-                                : "save them at the source"));
+size_t replicas_of(const metadata::Topic& topic) {
+    size_t fewest = SIZE_MAX;
+    for (const auto& [index, partition] : topic.partitions)
+        fewest = std::min(fewest, partition->replicas.size());
+    return fewest;
+}
+
+size_t replicas_of_copy(const MetadataImage& image,
+                        const Settings& local,
+                        const std::string& name,
+                        const SourceTopic& source) {
+    const size_t brokers = std::max<size_t>(image.live_brokers().size(), 1);
+    if (name == metadata::kSchemasTopic) return std::min(metadata::kSchemasReplicas, brokers);
+    if (local.is_set(setting::kDefaultReplicationFactor.name))
+        return static_cast<size_t>(local.number(setting::kDefaultReplicationFactor));
+    return std::clamp<size_t>(source.replicas, 1, brokers);
+}
+
+GroupSettings plan_group_settings(const Settings& local,
+                                  const ConfigValues& current,
+                                  const ConfigValues& before,
+                                  const SourceConfig& source) {
+    GroupSettings plan;
+    for (const auto& entry : source) {
+        if (entry.config_source == kSetOnGroup && entry.value)
+            plan.at_source[entry.name] = *entry.value;
     }
-    return notes;
+    ConfigValues after = current;
+    for (const auto& [name, value] : current) {
+        if (plan.at_source.contains(name)) continue;
+        if (before.contains(name)) {
+            plan.change.removed.push_back(name);
+            after.erase(name);
+        } else {
+            plan.differing.insert(name);
+        }
+    }
+    // Some are valid only together, and a single one that is not must not keep the others out.
+    const bool are_all_valid =
+        check_group_settings(local, overridden(after, plan.at_source)).has_value();
+    for (const auto& [name, value] : plan.at_source) {
+        if (current.contains(name) && current.at(name) == value) continue;
+        if (are_all_valid || check_group_settings(local, overridden(after, {{name, value}}))) {
+            after[name] = plan.change.values[name] = value;
+        } else {
+            plan.differing.insert(printable(name, 100));
+        }
+    }
+    return plan;
 }
 
 bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since) {

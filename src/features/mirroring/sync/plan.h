@@ -34,10 +34,24 @@ struct TopicSettings {
     ConfigValues initial;
     /// The names of those that this cluster does not know, or not with that value.
     std::set<std::string> skipped;
+    /// The source's retention and cleanup policy, whether or not they are copied.
+    ConfigValues retention;
 };
 TopicSettings plan_settings(const Definition& mirror,
                             const Settings& local,
                             const SourceConfig& source);
+
+inline ConfigValues overridden(const ConfigValues& values, ConfigValues changes) {
+    changes.insert(values.begin(), values.end());
+    return changes;
+}
+
+size_t replicas_of(const metadata::Topic& topic);
+/// A new copy has default.replication.factor if that is set, and else the source's, as far as there are brokers.
+size_t replicas_of_copy(const MetadataImage& image,
+                        const Settings& local,
+                        const std::string& name,
+                        const SourceTopic& source);
 
 /// What makes a topic with `current` settings have the `copied` ones.
 controller::MirrorChange::Item settings_change(const Definition& mirror,
@@ -50,10 +64,17 @@ ConfigValues longer_retention(const Settings& local,
                               const ConfigValues& current,
                               const ConfigValues& copied);
 
-/// A sentence for each adopted topic that starts later than its source.
-std::vector<std::string> notes_on_older_records(const MetadataImage& image,
-                                                const std::string& mirror,
-                                                const Survey& survey);
+struct GroupSettings {
+    ConfigValues at_source;
+    MirrorChange::Item change;
+    /// The names of those that differ even after the change.
+    std::set<std::string> differing;
+};
+/// It removes a setting only if the source had it `before`, because the operator may have set the others.
+GroupSettings plan_group_settings(const Settings& local,
+                                  const ConfigValues& current,
+                                  const ConfigValues& before,
+                                  const SourceConfig& source);
 
 /// Whether the source's log was seen to continue the local one after that time.
 bool is_confirmed(const Survey& survey, const PartitionKey& key, Instant since);
@@ -88,6 +109,8 @@ Progress progress_of(const MetadataImage& image,
 std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
                                                 OffsetReading reading,
                                                 const Survey& survey);
+
+bool is_copied_acl(const security::Acl& acl);
 
 struct AclStep {
     controller::MirrorChange::Operation operation;

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <set>
 
 #include "base/base64.h"
 #include "base/crc32c.h"
@@ -12,6 +14,7 @@
 #include "base/numbers.h"
 #include "base/printable.h"
 #include "base/tls_profile.h"
+#include "base/uri.h"
 #include "client/schema_client.h"
 #include "config/node_facts.h"
 #include "ottla/workers.h"
@@ -35,11 +38,17 @@ void write_value(JsonWriter& out, const Json& value) {
     out.close(is_object ? '}' : ']');
 }
 
+std::string text_of(const Json& value) {
+    JsonWriter out;
+    write_value(out, value);
+    return out.take();
+}
+
 std::string registration_of(const Json& entry) {
     JsonWriter out;
     out.open('{');
     for (const char* const name :
-         {"id", "version", "schemaType", "schema", "references", "metadata"}) {
+         {"id", "version", "schemaType", "schema", "references", "metadata", "ruleSet"}) {
         const Json* const value = entry.find(name);
         if (value != nullptr && value->kind() != Json::Kind::null)
             write_value(out.key(name), *value);
@@ -51,19 +60,26 @@ bool has_status(const Error& error, int status) {
     return error.detail.contains(fmt::format("HTTP status {}", status));
 }
 
+/// The registry lacks that route or entry, or this login may not read it.
+bool is_unavailable(const Error& error) {
+    return std::ranges::any_of(std::array{400, 401, 403, 404, 405, 422, 501},
+                               [&error](int status) { return has_status(error, status); });
+}
+
 }  // namespace
 
 SchemaImport::SchemaImport(const broker::Services& services,
                            broker::SchemaRegistry& registry,
-                           std::string url,
+                           const std::string& url,
                            const client::MirrorLogin& login)
     : services_(services),
       registry_(registry),
-      url_(std::move(url)),
+      urls_(split_list(url)),
       login_(login),
       lock_(services.ports.runtime, 1),
       stopped_(services.ports.runtime) {
-    while (url_.ends_with('/')) url_.pop_back();
+    for (std::string& one : urls_) one.erase(one.find_last_not_of('/') + 1);
+    if (urls_.empty()) urls_.emplace_back();
 }
 
 void SchemaImport::stop() {
@@ -74,29 +90,39 @@ void SchemaImport::stop() {
 Task<Result<std::string>> SchemaImport::get(std::string target) {
     constexpr int kMaxThrottles = 5;
     Runtime& runtime = services_.ports.runtime;
-    WebRequest request{.url = url_ + target};
+    WebRequest request;
     if (!login_.registry_user.empty())
         request.form = {"Basic " + to_base64(login_.registry_user), {}};
-    if (const TlsProfilePtr& tls = login_.connection.tls) {
+    if (!login_.registry_token.empty()) request.form = {"Bearer " + login_.registry_token, {}};
+    if (const TlsProfilePtr& tls =
+            login_.registry_tls ? login_.registry_tls : login_.connection.tls) {
         request.trusted = tls->trusted;
         request.client_certificates = tls->certificates;
         request.client_key = tls->key;
     }
-    for (int throttles = 0; !is_stopped_ && services_.node.external_auth != nullptr; ++throttles) {
+    size_t untried = urls_.size() - 1;
+    for (int throttles = 0; !is_stopped_ && services_.node.external_auth != nullptr;) {
+        request.url = urls_.front() + target;
         Result<std::string> body = co_await services_.node.external_auth->fetch(
             runtime.shard(), request, runtime.now() + 20s, &stopped_);
         if (body) co_return body;
         const std::string& why = body.error().detail;
+        if (untried > 0 && !why.contains("HTTP status 4") && !why.contains(" large")) {
+            --untried;
+            std::ranges::rotate(urls_, urls_.begin() + 1);
+            continue;
+        }
         const size_t header = why.find(kRetryAfter);
         if ((header == std::string::npos && !has_status(body.error(), 429)) ||
             throttles == kMaxThrottles || is_stopped_)
-            co_return fail(ErrorCode::network_exception, fmt::format("{}: {}", url_, why));
+            co_return fail(ErrorCode::network_exception, fmt::format("{}: {}", urls_.front(), why));
         const auto seconds = header == std::string::npos
                                  ? std::nullopt
                                  : whole_number<uint16_t>(why.substr(header + kRetryAfter.size()));
         auto stopped = stopped_.wait();
         (void)co_await with_deadline(runtime, stopped,
                                      runtime.now() + seconds.value_or(1 << throttles) * 1s);
+        ++throttles;
     }
     co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
 }
@@ -124,7 +150,7 @@ Task<Status> SchemaImport::check() {
                        "no broker of this cluster has schema.registry.listener");
     CO_TRY(const std::string body, co_await get("/schemas?limit=1"));
     if (Json::parse(body).value_or(Json()).kind() == Json::Kind::list) co_return Status();
-    co_return fail(ErrorCode::invalid_config, url_ + " is not a schema registry");
+    co_return fail(ErrorCode::invalid_config, urls_.front() + " is not a schema registry");
 }
 
 Status SchemaImport::take(const Json& entry, Side side, bool with_deleted, Versions& into) {
@@ -134,10 +160,25 @@ Status SchemaImport::take(const Json& entry, Side side, bool with_deleted, Versi
         return fail(ErrorCode::malformed, "the list of schemas is malformed");
     const std::pair name(*subject, *entry.integer("version"));
     Version version{*entry.integer("id"), crc32c(0, as_bytes(*text)), !with_deleted};
+    const Json* const rules = entry.find("ruleSet");
+    version.has_rules = rules != nullptr && !rules->keys().empty();
     const auto known = known_.find(name);
     const bool is_known = known != known_.end() && known->second.id == version.id &&
                           known->second.checksum == version.checksum &&
                           (known->second.is_live || !version.is_live);
+    if (side == Side::source && is_known && version.has_rules && !known->second.has_rules)
+        differences_["rules"] = {
+            fmt::format(
+                "version {} of subject {} and perhaps others were imported without their rules",
+                name.second, in_quotes(name.first)),
+            "an import cannot replace them, so keep using the source's registry for these "
+            "subjects"};
+    if (side == Side::source && version.has_rules && text_of(*rules).contains("\"ENCRYPT"))
+        differences_["keys"] = {
+            fmt::format("subject {} and perhaps others have a rule that encrypts, but this "
+                        "registry does not hold the keys of a DEK registry",
+                        in_quotes(name.first)),
+            "keep using the source's registry for these subjects"};
     if (side == Side::source && !is_known) version.body = registration_of(entry);
     listed_bytes_ += sizeof(Versions::value_type) + subject->size() + version.body.size();
     if (listed_bytes_ > services_.node.memory.schema_bytes)
@@ -147,11 +188,14 @@ Status SchemaImport::take(const Json& entry, Side side, bool with_deleted, Versi
     return {};
 }
 
-Task<Status> SchemaImport::list(Side side, bool with_deleted, Versions& into) {
-    listed_bytes_ = 0;
+Task<Status> SchemaImport::list(Side side,
+                                const std::string& context,
+                                bool with_deleted,
+                                Versions& into) {
     for (size_t offset = 0;;) {
-        const std::string target =
-            fmt::format("/schemas?deleted={}&offset={}&limit={}", with_deleted, offset, page_size_);
+        const std::string target = fmt::format(
+            "/schemas?deleted={}&offset={}&limit={}{}", with_deleted, offset, page_size_,
+            context.empty() ? "" : "&subjectPrefix=" + uri_encoded(context));
         Task<Result<std::string>> reading =
             side == Side::source ? get(target) : call_local("GET", target);
         const Result<std::string> body = co_await std::move(reading);
@@ -169,6 +213,95 @@ Task<Status> SchemaImport::list(Side side, bool with_deleted, Versions& into) {
     }
 }
 
+Task<Result<std::vector<std::string>>> SchemaImport::contexts(Side side) {
+    Task<Result<std::string>> reading =
+        side == Side::source ? get("/contexts") : call_local("GET", "/contexts");
+    const Result<std::string> body = co_await std::move(reading);
+    if (!body && !is_unavailable(body.error())) co_return std::unexpected(body.error());
+    std::vector<std::string> prefixes;
+    const Json names = Json::parse(body.value_or("")).value_or(Json());
+    for (const Json& name : names.items()) {
+        if (name.value().size() > 1) prefixes.push_back(":" + name.value() + ":");
+    }
+    co_return prefixes;
+}
+
+Task<Status> SchemaImport::list_all(Side side, Versions& into) {
+    CO_TRY(std::vector<std::string> prefixes, co_await contexts(side));
+    prefixes.emplace_back();
+    for (const bool with_deleted : {true, false}) {
+        listed_bytes_ = 0;
+        for (const std::string& prefix : prefixes)
+            CO_TRY_STATUS(co_await list(side, prefix, with_deleted, into));
+    }
+    co_return Status();
+}
+
+Task<Status> SchemaImport::copy_option(std::string path) {
+    constexpr size_t kMaxDifferences = 100;
+    const Result<std::string> body = co_await get(path);
+    if (!body && !is_unavailable(body.error())) co_return std::unexpected(body.error());
+    const auto note = [&](std::string text, const char* cure) {
+        if (differences_.size() < kMaxDifferences) differences_[path] = {std::move(text), cure};
+    };
+    if (!body && !has_status(body.error(), 404)) {
+        note(fmt::format("{} of the source's registry is not copied: {}", printable(path, 300),
+                         body.error().detail),
+             "");
+        co_return Status();
+    }
+    const Json theirs = Json::parse(body.value_or("")).value_or(Json());
+    const std::string wanted = theirs.keys().empty() ? "" : text_of(theirs);
+    const auto copied = options_.find(path);
+    if (wanted == (copied == options_.end() ? "" : copied->second)) co_return Status();
+    differences_.erase(path);
+    // A config that is put keeps the members that it does not name.
+    if (copied != options_.end()) (void)co_await call_local("DELETE", path);
+    options_.erase(path);
+    if (wanted.empty()) co_return Status();
+    const auto stored = co_await call_local("PUT", path + "?force=true", wanted);
+    if (stored) options_[path] = wanted;
+    if (!stored)
+        note(fmt::format("{} of the source's registry is not copied: {}", printable(path, 300),
+                         stored.error().detail),
+             "");
+    if (const std::string mode = theirs.text("mode").value_or("READWRITE");
+        stored && mode != "READWRITE")
+        note(fmt::format("{} of the source's registry is {}, and so it is here",
+                         printable(path, 300), printable(mode, 30)),
+             "to register schemas here, change it after the switch");
+    co_return Status();
+}
+
+Task<Status> SchemaImport::copy_options(const Versions& source, Extent extent) {
+    constexpr size_t kSubjectsPerRun = 10;
+    const bool is_all = extent == Extent::everything;
+    std::set<std::string> scopes{""};
+    size_t subjects = 0;
+    for (auto at = is_all ? source.begin() : source.upper_bound({last_subject_, INT64_MAX});
+         at != source.end() && (is_all || subjects < kSubjectsPerRun); ++at) {
+        const std::string& subject = at->first.first;
+        if (!scopes.insert(subject).second) continue;
+        ++subjects;
+        last_subject_ = subject;
+        if (subject.starts_with(":.")) scopes.insert(subject.substr(0, subject.find(':', 1) + 1));
+    }
+    if (is_all || subjects < kSubjectsPerRun) last_subject_.clear();
+    for (const std::string& scope : scopes) {
+        const std::string suffix = scope.empty() ? "" : "/" + uri_encoded(scope);
+        CO_TRY_STATUS(co_await copy_option("/config" + suffix));
+        CO_TRY_STATUS(co_await copy_option("/mode" + suffix));
+    }
+    co_return Status();
+}
+
+std::vector<Difference> SchemaImport::differences() const {
+    std::vector<Difference> all;
+    all.reserve(differences_.size());
+    for (const auto& [subject, difference] : differences_) all.push_back(difference);
+    return all;
+}
+
 /// References usually have lower ids. The others succeed in a later pass.
 Task<Status> SchemaImport::add_missing(const Versions& source) {
     std::vector<const Versions::value_type*> missing;
@@ -184,7 +317,7 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
             const auto added = co_await call_local(
                 "POST", client::subject_path(name.first) + "/versions", version.body);
             if (added) {
-                known_[name] = {version.id, version.checksum, true};
+                known_[name] = {version.id, version.checksum, true, version.has_rules};
                 continue;
             }
             missing.push_back(one);
@@ -215,22 +348,21 @@ Task<Status> SchemaImport::delete_softly(const Versions& source) {
     co_return Status();
 }
 
-Task<Status> SchemaImport::import_all() {
+Task<Status> SchemaImport::import_all(Extent extent) {
     if (known_.empty()) {
         CO_TRY_STATUS(co_await check());
-        for (const bool with_deleted : {true, false})
-            CO_TRY_STATUS(co_await list(Side::local, with_deleted, known_));
+        CO_TRY_STATUS(co_await list_all(Side::local, known_));
     }
     Versions source;
-    for (const bool with_deleted : {true, false})
-        CO_TRY_STATUS(co_await list(Side::source, with_deleted, source));
+    CO_TRY_STATUS(co_await list_all(Side::source, source));
     CO_TRY_STATUS(co_await add_missing(source));
-    co_return co_await delete_softly(source);
+    CO_TRY_STATUS(co_await delete_softly(source));
+    co_return co_await copy_options(source, extent);
 }
 
-Task<Status> SchemaImport::run() {
+Task<Status> SchemaImport::run(Extent extent) {
     CO_TRY_STATUS(co_await lock_.take(1));
-    Status imported = co_await import_all();
+    Status imported = co_await import_all(extent);
     if (!imported) known_.clear();
     lock_.give_back(1);
     co_return imported;

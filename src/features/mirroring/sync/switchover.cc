@@ -8,6 +8,8 @@
 
 #include "base/printable.h"
 #include "base/uuid.h"
+#include "config/node_facts.h"
+#include "ottla/workers.h"
 
 namespace ottla::mirroring {
 
@@ -23,6 +25,34 @@ Result<Topics> named_topics(const MetadataImage& image, const client::MirrorComm
         topics.push_back(image.topic(name));
     }
     return topics;
+}
+
+Task<Assessment> assess(Destination& destination,
+                        Definition mirror,
+                        Observation seen,
+                        std::vector<PlannedTopic> planned) {
+    seen.now = destination.now();
+    seen.wall_time = destination.runtime().wall_time();
+    const bool is_large = seen.survey.size() + seen.sync.groups.size() + planned.size() +
+                              destination.image().topics.size() + destination.image().acls.size() >
+                          200;
+    auto work = [&, image = destination.services().metadata.image_pointer(),
+                 settings = destination.services().metadata.settings()] {
+        Assessment made{view_of(*image, settings, mirror, std::move(seen)), {}};
+        made.view.planned = std::move(planned);
+        made.findings = find_differences(made.view);
+        return made;
+    };
+    Assessment made = co_await run_on_worker(destination.runtime(), work, is_large);
+    if (made.view.purpose == Purpose::fail_over &&
+        destination.services().node.faults.planted("mirror-hides-findings"))
+        std::erase_if(made.findings, [](const Finding& one) { return one.age_ms < 0; });
+    co_return made;
+}
+
+std::optional<std::set<std::string>> names_in(const client::MirrorCommand& command) {
+    if (command.all_topics) return std::nullopt;
+    return std::set(command.topics.begin(), command.topics.end());
 }
 
 bool is_promoted(const MetadataImage& image, const client::MirrorCommand& command) {
@@ -48,6 +78,7 @@ Task<Result<Survey>> switch_over(Destination& destination,
         if (MirroredTopic(destination.image(), topic->name).state == MirrorState::promoted)
             continue;
         items.push_back({to_string(topic->id)});
+        if (command.verb != "promote") items.back().values[kFailedOver] = "true";
         for (const auto& [index, partition] : topic->partitions) {
             const auto status = before.find({topic->id, index});
             if (status == before.end()) continue;

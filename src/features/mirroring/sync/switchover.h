@@ -8,13 +8,24 @@
 #include "client/mirrors.h"
 #include "contracts/schema_registry.h"
 #include "features/mirroring/destination.h"
+#include "features/mirroring/findings/findings.h"
 
 namespace ottla::mirroring {
 
-using Topics = std::vector<metadata::TopicPtr>;
-
 /// The topics that a command names, also the promoted ones. An error if one is not the mirror's.
 Result<Topics> named_topics(const MetadataImage& image, const client::MirrorCommand& command);
+
+struct Assessment {
+    MirrorView view;
+    Findings findings;
+};
+/// Runs on a worker. It sets the times of `seen`.
+Task<Assessment> assess(Destination& destination,
+                        Definition mirror,
+                        Observation seen,
+                        std::vector<PlannedTopic> planned = {});
+/// For Observation::named.
+std::optional<std::set<std::string>> names_in(const client::MirrorCommand& command);
 
 /// Whether a promotion of those topics would change nothing.
 bool is_promoted(const MetadataImage& image, const client::MirrorCommand& command);

@@ -20,8 +20,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration kSettleInterval = 500ms;
 constexpr Duration kMaxOffsetDelay = 60s;
-constexpr Duration kStandstill = 5s;
 constexpr const char* kTheSource = "the source";
+using Blocks = Problem::Blocks;
 
 std::unexpected<Error> obstacle(std::string why) {
     return fail(ErrorCode::would_block, std::move(why));
@@ -70,19 +70,6 @@ std::string topic_subject(std::string_view topic) { return "topic " + in_quotes(
 
 bool is_topic_subject(std::string_view subject) { return subject.starts_with("topic "); }
 
-Status check_stable(const SourceGroups& source, const Topics& topics) {
-    TRY_STATUS(about("group offsets", source.status));
-    for (const auto& [id, group] : source.groups) {
-        for (const std::string& name : group.unstable_topics) {
-            if (std::ranges::any_of(topics,
-                                    [&name](const auto& topic) { return topic->name == name; }))
-                return obstacle(
-                    fmt::format("group {} has an open transaction at the source", in_quotes(id)));
-        }
-    }
-    return {};
-}
-
 }  // namespace
 
 struct Syncer::Promotion {
@@ -94,6 +81,7 @@ struct Syncer::Promotion {
     Event done;
     bool is_committing = false;
     std::optional<Status> result{};
+    std::optional<Findings> findings{};
 };
 
 Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegistry& registry)
@@ -103,6 +91,7 @@ Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegist
       source_(destination.services(), mirror_),
       topics_(destination, source_, mirror_, registry),
       schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_.login()),
+      groups_(destination, source_, mirror_, state_),
       changed_(destination.runtime()),
       round_ended_(destination.runtime()),
       background_(destination.runtime()) {}
@@ -139,7 +128,7 @@ Task<> Syncer::close() {
     co_await background_.close();
 }
 
-void Syncer::set_problem(const std::string& subject, const Status& status) {
+void Syncer::set_problem(const std::string& subject, const Status& status, Blocks blocks) {
     if (status || background_.is_stopped()) {
         state_.problems.erase(subject);
         return;
@@ -147,7 +136,7 @@ void Syncer::set_problem(const std::string& subject, const Status& status) {
     const Error& error = status.error();
     const std::string text =
         error.detail.empty() ? std::string(name_of(error.code)) : printable(error.detail, 500);
-    if (state_.problems.insert_or_assign(subject, text).second)
+    if (state_.problems.insert_or_assign(subject, Problem{text, blocks}).second)
         destination_.services().log.write(
             LogLevel::warning, fmt::format("mirror {}: {}: {}", mirror_.name, subject, text));
 }
@@ -164,15 +153,14 @@ Task<> Syncer::run() {
             next_round_ = kNever;
             const Instant began = destination_.now();
             co_await round();
+            co_await count_findings();
             last_round_ = began;
             round_ended_.notify_all();
             next_round_ = std::min(next_round_, destination_.now() + mirror_.sync_interval);
         }
         const bool is_waiting = pending_ || topics_.has_pending();
         if (is_waiting && !background_.is_stopped()) co_await settle();
-        state_.notes = topics_.notes();
-        std::ranges::move(notes_on_older_records(destination_.image(), mirror_.name, survey_),
-                          std::back_inserter(state_.notes));
+        collect_settings();
         const Instant due =
             is_waiting ? std::min(next_round_, destination_.now() + kSettleInterval) : next_round_;
         if (promotions_.empty()) (void)co_await background_.wait(changed_, due);
@@ -186,6 +174,7 @@ Task<> Syncer::import_schemas() {
         if (status && MirrorEntry(destination_.image(), mirror_.name).imports_schemas())
             status = co_await schemas_.run();
         set_problem("schemas", status);
+        state_.schemas = schemas_.differences();
         // Each import lists all schemas, so a large registry is read less often.
         (void)co_await background_.sleep_for(std::max(
             mirror_.sync_interval, std::min<Duration>(4 * (destination_.now() - began), 1min)));
@@ -207,7 +196,8 @@ Task<> Syncer::round() {
     Result<Snapshot> snapshot = co_await read_source(reads_groups, false);
     // A finished mirror only watches for late writes, and its source may be gone for good.
     if (is_finished) co_return;
-    set_problem(kTheSource, snapshot ? Status() : std::unexpected(snapshot.error()));
+    set_problem(kTheSource, snapshot ? Status() : std::unexpected(snapshot.error()),
+                Blocks::any_promotion);
     if (!snapshot) co_return;
     if (reads_groups) await_records(*snapshot);
     if (pending_) {
@@ -222,16 +212,43 @@ Task<> Syncer::round() {
     topics_.forget_changes(snapshot->cluster);
     const Status settings = co_await topics_.read_settings(topics_.next_topics(snapshot->cluster));
     set_problem("settings", settings);
+    const Status queues = co_await groups_.copy_settings(false);
+    set_problem("the settings of groups", queues);
+    collect_settings();
     const Status acls = co_await copy_acls(snapshot->cluster);
     set_problem("ACLs", acls);
 }
 
+void Syncer::collect_settings() {
+    state_.settings = topics_.differences();
+    std::ranges::move(groups_.differences(), std::back_inserter(state_.settings));
+    state_.source_retention = topics_.source_retention();
+}
+
+Task<> Syncer::count_findings() {
+    Observation seen{.survey = survey_, .sync = state_};
+    const Assessment found = co_await assess(destination_, mirror_, std::move(seen));
+    counts_ = {};
+    for (const Finding& one : found.findings) {
+        if (one.severity == Severity::loss) ++counts_.losses;
+        if (one.kind == finding_kind::kGroupAhead || one.kind == finding_kind::kGroupMoved)
+            ++counts_.groups;
+    }
+    for (const TopicView& topic : found.view.topics) {
+        if (topic.state != MirrorState::promoted || is_vendor_topic(topic.name)) continue;
+        for (const PartitionView& one : topic.partitions)
+            counts_.offsets_after_promotion += std::clamp<int64_t>(one.lag, 0, INT32_MAX);
+    }
+}
+
 Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requires_stable) {
+    const Instant began = destination_.now();
     Snapshot snapshot;
     if (reads_groups && mirror_.groups.include) {
         std::vector<std::string> names{"__consumer_offsets"};
         CO_TRY(const SourceMetadata coordinators, co_await source_.metadata(std::move(names)));
-        snapshot.groups = co_await source_.groups(coordinators, mirror_.groups, requires_stable);
+        snapshot.groups =
+            co_await source_.groups(coordinators, mirror_.groups, groups_.known(), requires_stable);
     }
     snapshot.reading.at = destination_.now();
     CO_TRY(snapshot.cluster, co_await source_.metadata());
@@ -243,21 +260,26 @@ Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requi
     };
     snapshot.reading.groups = co_await run_on_worker(destination_.runtime(), translate,
                                                      snapshot.groups.groups.size() > 100);
+    if (!reads_groups) co_return snapshot;
+    set_problem("reading group offsets", snapshot.groups.status, Blocks::any_promotion);
+    co_await groups_.learn(snapshot.groups, snapshot.reading, began);
     co_return snapshot;
 }
 
 Task<Status> Syncer::add_topics(Snapshot& snapshot) {
     CO_TRY(std::vector<NewTopic> fresh, co_await topics_.find_new(snapshot.cluster));
     CO_TRY_STATUS(co_await topics_.create(fresh));
+    CO_TRY_STATUS(co_await topics_.adopt_unused(fresh));
     snapshot.topics = co_await topics_.add_partitions(snapshot.cluster, survey_);
-    set_problem("new partitions", snapshot.topics);
+    set_problem("new partitions", snapshot.topics, Blocks::all_topics);
     std::set<std::string> failed;
     for (const NewTopic& one : fresh) {
         if (one.status) continue;
         const std::string& subject = *failed.insert(topic_subject(one.item.name)).first;
-        set_problem(subject, one.status);
-        const bool is_conflict = one.status.error().code == ErrorCode::topic_already_exists;
-        (is_conflict ? snapshot.conflicts : snapshot.topics) = about(subject, one.status);
+        const bool is_needed = !is_vendor_topic(one.item.name);
+        set_problem(subject, one.status, is_needed ? Blocks::all_topics : Blocks::nothing);
+        if (is_needed && one.status.error().code != ErrorCode::topic_already_exists)
+            snapshot.topics = about(subject, one.status);
     }
     for (const metadata::TopicPtr& topic :
          MirrorEntry(destination_.image(), mirror_.name).topics()) {
@@ -285,12 +307,14 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
     std::vector<TopicPartition> names;
     std::vector<std::pair<PartitionKey, bool>> keys;
     std::vector<std::string> copied;
+    std::map<Uuid, SourceShape> shapes;
     TimeSlice slice(destination_.runtime());
     for (const metadata::TopicPtr& topic : entry.topics()) {
         if (slice.is_over()) co_await slice.yield();
         const MirroredTopic mirrored(*image, topic->name);
         const SourceTopic* const theirs = snapshot.cluster.find(topic->name);
         if (theirs == nullptr || mirrored.is_replaced_by(theirs->id)) continue;
+        shapes[topic->id] = {theirs->partitions.size(), theirs->replicas};
         if (mirrored.is_read_only()) copied.push_back(topic->name);
         for (int32_t index = 0; index < std::ssize(theirs->partitions); ++index) {
             names.push_back({topic->name, PartitionIndex{index}});
@@ -304,7 +328,7 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
     const auto ends = co_await source_.offsets(snapshot.cluster, names, client::kLogEnd);
     if (!ends.empty()) ends_read_at_ = destination_.now();
     Offsets known;
-    int64_t late = 0;
+    std::vector<PartitionKey> uncertain;
     for (size_t i = 0; i < names.size(); ++i) {
         if (slice.is_over()) co_await slice.yield();
         const auto& [key, is_copied] = keys[i];
@@ -312,26 +336,53 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
         const auto follower = followers.highest.find(names[i]);
         const Offset other = follower == followers.highest.end() ? end : follower->second;
         if (end != kNoOffset) known[key] = std::max(end, other);
-        if (is_copied) {
-            snapshot.reading.ends[key] = higher_end(end, other);
-        } else if (const auto promoted =
-                       number_in(entry.of(key.topic_id, key.index), key::kPromotedEnd)) {
-            late += std::clamp<int64_t>(end.value() - *promoted, 0, INT32_MAX);
-        }
+        if (!is_copied) continue;
+        snapshot.reading.ends[key] = higher_end(end, other);
+        if (higher_end(end, other) == kNoOffset) uncertain.push_back(key);
     }
+    std::ranges::sort(uncertain);
+    state_.topics_read_at = snapshot.reading.at;
+    state_.source_topics = std::move(shapes);
     state_.source_ends = std::move(known);
-    state_.offsets_after_promotion = late;
+    state_.uncertain_ends = std::move(uncertain);
 }
 
-void Syncer::await_records(Snapshot& snapshot) {
-    set_problem("reading group offsets", snapshot.groups.status);
-    if (snapshot.groups.status)
-        std::erase_if(state_.groups,
-                      [&](const auto& one) { return !snapshot.groups.groups.contains(one.first); });
-    for (const broker::MirroredGroup& group : snapshot.reading.groups) {
-        state_.groups[group.id].is_share = group.is_share;
-        state_.groups[group.id].partitions = group.offsets.size();
+/// A search by time may make the source read its remote store, so it is not repeated with every attempt.
+Task<> Syncer::read_expired(const SourceMetadata& cluster, const Topics& topics) {
+    constexpr Duration kMaxAge = 30s;
+    const int64_t now = destination_.runtime().wall_time().value();
+    std::map<int64_t, std::vector<TopicPartition>> by_retention;
+    std::map<std::string, Uuid> ids;
+    for (const metadata::TopicPtr& topic : topics) {
+        const Retention retention =
+            Retention::of(destination_.services().metadata.settings(),
+                          destination_.image().config(metadata::ResourceType::topic, topic->name));
+        if (retention.ms >= now) continue;
+        ids[topic->name] = topic->id;
+        for (const auto& [index, partition] : topic->partitions)
+            by_retention[retention.ms].push_back({topic->name, index});
     }
+    if (by_retention == expired_read_for_ && destination_.now() - expired_read_at_ < kMaxAge)
+        co_return;
+    Offsets found;
+    for (const auto& [retention, names] : by_retention) {
+        const auto firsts = co_await source_.offsets(cluster, names, now - retention);
+        const auto starts = co_await source_.offsets(cluster, names, client::kLogStart);
+        for (const auto& [name, first] : firsts) {
+            if (!starts.contains(name) || !ids.contains(name.topic)) continue;
+            const PartitionKey key{ids.at(name.topic), name.partition};
+            const auto end = state_.source_ends.find(key);
+            if (end == state_.source_ends.end()) continue;
+            const Offset unexpired = first == kNoOffset ? end->second : first;
+            if (unexpired > starts.at(name)) found[key] = unexpired;
+        }
+    }
+    state_.first_unexpired = std::move(found);
+    expired_read_for_ = std::move(by_retention);
+    expired_read_at_ = destination_.now();
+}
+
+void Syncer::await_records(const Snapshot& snapshot) {
     if (snapshot.reading.groups.empty()) return set_problem("storing group offsets", {});
     pending_ = snapshot.reading;
     pending_->lacks_topics = !snapshot.topics;
@@ -346,39 +397,14 @@ Task<> Syncer::settle() {
         progress = Progress::reached;
     // While the source is down, the older offsets are the ones that a failover needs.
     if (progress == Progress::behind && ends_read_at_ < pending_->at + kMaxOffsetDelay) co_return;
-    const Status committed =
-        co_await commit(*std::exchange(pending_, std::nullopt), progress != Progress::reached);
+    const Status committed = co_await groups_.commit(*std::exchange(pending_, std::nullopt),
+                                                     survey_, progress != Progress::reached);
     set_problem("storing group offsets", committed);
-}
-
-Task<Status> Syncer::commit(OffsetReading reading, bool is_ahead) {
-    const Instant read_at = reading.at;
-    std::vector<broker::MirroredGroup> groups =
-        plan_offsets(destination_.image(), std::move(reading), survey_);
-    const auto was_ahead = [](const auto& one) { return one.second.state == "ahead"; };
-    if (is_ahead && !groups.empty() && std::ranges::none_of(state_.groups, was_ahead))
-        destination_.services().log.write(
-            LogLevel::warning,
-            fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
-    const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
-    Status status;
-    for (const auto& [id, result] : results) {
-        GroupStatus& group = state_.groups[id];
-        group.error = result.error;
-        if (!result.error.empty()) {
-            status = obstacle(fmt::format("group {}: {}", in_quotes(id), result.error));
-            continue;
-        }
-        group.state = is_ahead ? "ahead" : "mirrored";
-        if (result.has_moved) group.state = "moved";
-        group.read_at = read_at;
-    }
-    co_return status;
 }
 
 Task<Status> Syncer::copy_acls(const SourceMetadata& cluster) {
     if (!MirrorEntry(destination_.image(), mirror_.name).copies_acls()) co_return Status();
-    CO_TRY(const auto acls, co_await source_.acls());
+    CO_TRY(auto acls, co_await source_.acls());
     const metadata::ImagePtr image = destination_.services().metadata.image_pointer();
     auto plan = [&, name = mirror_.name] {
         // A cluster that was set up anew may have the old id, but none of the topics.
@@ -389,9 +415,11 @@ Task<Status> Syncer::copy_acls(const SourceMetadata& cluster) {
                 return theirs != nullptr &&
                        !MirroredTopic(*image, topic->name).is_replaced_by(theirs->id);
             });
+        std::ranges::sort(acls);
         return plan_acls(*image, name, acls, is_same_cluster);
     };
     std::vector<AclStep> steps = co_await run_on_worker(destination_.runtime(), plan);
+    state_.source_acls = std::make_shared<const std::vector<security::Acl>>(std::move(acls));
     for (AclStep& step : steps) {
         CO_TRY(const auto errors,
                co_await destination_.change(mirror_, step.operation, step.items));
@@ -404,7 +432,7 @@ Task<Status> Syncer::copy_acls(const SourceMetadata& cluster) {
     co_return Status();
 }
 
-Task<Status> Syncer::promote(client::MirrorCommand command) {
+Task<Status> Syncer::promote(client::MirrorCommand command, std::optional<Findings>& findings) {
     const Instant deadline = destination_.now() + command.timeout;
     const auto promotion =
         std::make_shared<Promotion>(std::move(command), deadline, destination_.runtime());
@@ -412,6 +440,7 @@ Task<Status> Syncer::promote(client::MirrorCommand command) {
     changed_.notify_all();
     (void)co_await background_.wait(promotion->done, deadline);
     if (promotion->is_committing && !promotion->result) (void)co_await promotion->done.wait();
+    if (promotion->result) findings = std::move(promotion->findings);
     if (promotion->result) co_return *promotion->result;
     promotion->deadline = kLongAgo;
     std::erase(promotions_, promotion);
@@ -424,7 +453,7 @@ Task<Status> Syncer::promote(client::MirrorCommand command) {
 Task<Status> Syncer::attempt(Promotion& promotion) {
     CO_TRY(Topics topics, named_topics(destination_.image(), promotion.command));
     if (is_promoted(destination_.image(), promotion.command)) co_return Status();
-    const Status ready = co_await prepare(promotion.command, topics);
+    const Status ready = co_await prepare(promotion, topics);
     last_obstacle_ = ready ? "" : ready.error().detail;
     if (!ready) co_return obstacle(last_obstacle_);
     if (!promotion.command.executes) co_return Status();
@@ -435,30 +464,44 @@ Task<Status> Syncer::attempt(Promotion& promotion) {
     co_return Status();
 }
 
-Task<Status> Syncer::prepare(const client::MirrorCommand& command, Topics& topics) {
+Task<Status> Syncer::judge(Promotion& promotion) {
+    Observation seen{Purpose::promote, names_in(promotion.command), survey_, state_};
+    Assessment found = co_await assess(destination_, mirror_, std::move(seen));
+    if (destination_.services().node.faults.planted("promote-behind"))
+        std::erase_if(found.findings, [](const Finding& one) { return !one.topic.empty(); });
+    const Findings& findings = promotion.findings.emplace(std::move(found.findings));
+    const Finding* const blocker = first_blocker(findings, promotion.command.accepts_loss);
+    if (blocker == nullptr) co_return Status();
+    co_return obstacle(blocker->sentence() + (blocker->severity == Severity::loss
+                                                  ? ". With --accept-loss it is promoted anyway"
+                                                  : ""));
+}
+
+Task<Status> Syncer::prepare(Promotion& promotion, Topics& topics) {
     constexpr size_t kMaxStandstills = 16;
+    const client::MirrorCommand& command = promotion.command;
     const Instant began = destination_.now();
     CO_TRY(Snapshot snapshot, co_await read_source(true, true));
-    if (command.all_topics) CO_TRY_STATUS(snapshot.topics);
-    if (command.all_topics) CO_TRY_STATUS(snapshot.conflicts);
+    set_problem(kTheSource, {});
     CO_TRY(topics, named_topics(destination_.image(), command));
     std::erase_if(topics, [this](const auto& topic) {
         return !MirroredTopic(destination_.image(), topic->name).is_read_only();
     });
+    // The findings say why the others need not, or cannot, be equal to the source's.
+    Topics compared = topics;
+    std::erase_if(compared, [this](const auto& topic) {
+        return is_vendor_topic(topic->name) || !state_.source_topics.contains(topic->id);
+    });
+    co_await read_expired(snapshot.cluster, compared);
     survey_ = co_await destination_.survey(mirror_.name);
-    Topics needed = topics;
-    const MirroredTopic schemas(destination_.image(), metadata::kSchemasTopic);
-    if (schemas.mirror == mirror_.name && schemas.is_read_only())
-        needed.push_back(destination_.image().topic(metadata::kSchemasTopic));
-    const Status caught_up = check_caught_up(snapshot, needed);
-    keep_only(topics, snapshot.reading);
+    OffsetReading own = snapshot.reading;
+    keep_only(compared, own);
     if (standstills_.size() == kMaxStandstills) standstills_.clear();
     Standstill& standstill = standstills_[command.topics];
-    if (std::string moved = what_moved(destination_.image(), standstill.reading, snapshot.reading);
-        !moved.empty())
-        standstill = {snapshot.reading, std::move(moved), destination_.now()};
-    CO_TRY_STATUS(caught_up);
-    CO_TRY_STATUS(check_stable(snapshot.groups, topics));
+    if (std::string moved = what_moved(destination_.image(), standstill.reading, own);
+        !moved.empty() || standstill.moved.empty())
+        standstill = {own, moved.empty() ? "the topics" : std::move(moved), destination_.now()};
+    CO_TRY_STATUS(co_await judge(promotion));
     if (!command.executes) co_return Status();
     if (began - standstill.since < kStandstill)
         co_return obstacle(
@@ -466,43 +509,14 @@ Task<Status> Syncer::prepare(const client::MirrorCommand& command, Topics& topic
             " at the source have not stood still for 5 s: stop its producers and consumers");
     // The same offsets were read then.
     snapshot.reading.at = began + -kStandstill;
-    for (const auto& [key, end] : snapshot.reading.ends) {
+    for (const auto& [key, end] : own.ends) {
         if (!is_confirmed(survey_, key, snapshot.reading.at) &&
             !destination_.services().node.faults.planted("promote-behind"))
             co_return obstacle("a partition has not been compared with the source in the last 5 s");
     }
-    co_return co_await copy_the_rest(std::move(snapshot), topics);
-}
-
-Status Syncer::check_caught_up(const Snapshot& snapshot, const Topics& topics) const {
-    if (destination_.services().node.faults.planted("promote-behind")) return {};
-    for (const metadata::TopicPtr& topic : topics) {
-        if (MirroredTopic(destination_.image(), topic->name).state == MirrorState::paused)
-            return obstacle(fmt::format("topic {} is paused", topic->name));
-        for (const auto& [index, partition] : topic->partitions) {
-            const auto because = [&](std::string_view why) {
-                return obstacle(fmt::format("{}-{}: {}", topic->name, index.value(), why));
-            };
-            const auto status = survey_.find({topic->id, index});
-            const auto end = snapshot.reading.ends.find({topic->id, index});
-            if (status == survey_.end()) return because("its leader here does not respond");
-            if (!status->second.reason.empty()) return because(status->second.reason);
-            if (status->second.missed > 0)
-                return because(
-                    "the source deleted records before they were copied: confirm that with `ottla "
-                    "mirror resume --accept-loss`");
-            if (end == snapshot.reading.ends.end() || end->second == kNoOffset)
-                return because(
-                    "the source does not report its end, or one of its in-sync replicas is "
-                    "unreachable");
-            if (end->second != status->second.high_watermark)
-                return because(
-                    fmt::format("the source ends at {}, and the copy at {}: stop the source's "
-                                "producers, and wait for the copy",
-                                end->second.value(), status->second.high_watermark.value()));
-        }
-    }
-    return {};
+    CO_TRY_STATUS(co_await copy_the_rest(std::move(snapshot), compared));
+    // Only now is it known which groups have moved, and what could not be copied.
+    co_return co_await judge(promotion);
 }
 
 Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
@@ -510,6 +524,9 @@ Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
     for (const metadata::TopicPtr& topic : topics) names.push_back(topic->name);
     CO_TRY_STATUS(co_await topics_.read_settings(names));
     CO_TRY_STATUS(co_await topics_.apply_settings(survey_));
+    const Status queues = co_await groups_.copy_settings(true);
+    CO_TRY_STATUS(about("the settings of groups", queues));
+    collect_settings();
     for (const std::string& name : names) {
         if (topics_.is_pending(name))
             co_return obstacle(
@@ -518,11 +535,38 @@ Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
     const Status acls = co_await copy_acls(snapshot.cluster);
     CO_TRY_STATUS(about("ACLs", acls));
     if (MirrorEntry(destination_.image(), mirror_.name).imports_schemas()) {
-        const Status imported = co_await schemas_.run();
+        const Status imported = co_await schemas_.run(SchemaImport::Extent::everything);
+        state_.schemas = schemas_.differences();
         CO_TRY_STATUS(about("schemas", imported));
     }
     pending_.reset();
-    co_return co_await commit(std::move(snapshot.reading), false);
+    snapshot.reading.lacks_topics = !snapshot.topics;
+    co_return co_await commit_for_promotion(std::move(snapshot.reading), topics);
+}
+
+/// An application that writes to the promoted topics may read others that stay mirrored. Nothing tells
+/// which group that is, so all offsets are stored, even if some unrelated partition is behind.
+Task<Status> Syncer::commit_for_promotion(OffsetReading reading, const Topics& topics) {
+    constexpr Duration kMaxWait = 1s;
+    OffsetReading own = reading;
+    keep_only(topics, own);
+    std::map<std::string_view, size_t> own_offsets;
+    for (const broker::MirroredGroup& group : own.groups)
+        own_offsets[group.id] = group.offsets.size();
+    std::erase_if(reading.groups, [&own_offsets](const broker::MirroredGroup& group) {
+        return own_offsets.contains(group.id) && own_offsets.at(group.id) == group.offsets.size();
+    });
+    CO_TRY_STATUS(co_await groups_.commit(std::move(own), survey_, false));
+    if (reading.groups.empty()) co_return Status();
+    Survey survey = survey_;
+    Progress progress = progress_of(destination_.image(), reading, survey);
+    for (const Instant until = destination_.now() + kMaxWait;
+         progress == Progress::behind && destination_.now() < until;) {
+        CO_TRY_STATUS(co_await background_.sleep_for(kMaxWait / 4));
+        survey = co_await destination_.survey(mirror_.name);
+        progress = progress_of(destination_.image(), reading, survey);
+    }
+    co_return co_await groups_.commit(std::move(reading), survey, progress != Progress::reached);
 }
 
 }  // namespace ottla::mirroring

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Syncer: the periodic work of one mirror, on the first shard of one broker. A round reads the
 // source's group offsets, then its topics, then their ends. Offsets and settings wait until the
-// partition leaders have caught up with them. Promotions run between rounds. It stores nothing, so
-// another broker can take over at any time.
+// partition leaders have caught up with them. Promotions run between rounds. It stores nothing but
+// the names of the groups, so another broker can take over at any time.
 //
 // Invariant: a promotion has every record and offset that the source had acknowledged when its attempt began.
 #pragma once
@@ -13,30 +13,18 @@
 #include <optional>
 
 #include "base/background.h"
+#include "features/mirroring/sync/group_sync.h"
 #include "features/mirroring/sync/schema_import.h"
 #include "features/mirroring/sync/switchover.h"
 #include "features/mirroring/sync/topic_sync.h"
 
 namespace ottla::mirroring {
 
-struct GroupStatus {
-    bool is_share = false;
-    /// waiting, mirrored, ahead or moved.
-    std::string_view state = "waiting";
-    size_t partitions = 0;
-    /// When the offsets that are stored here were read.
-    std::optional<Instant> read_at;
-    std::string error;
-};
-
-/// What only the syncing broker knows.
-struct SyncState {
-    /// By what is not being copied.
-    std::map<std::string, std::string> problems;
-    std::vector<std::string> notes;
-    std::map<std::string, GroupStatus> groups;
-    /// The source's ends, also of paused, stopped and promoted partitions.
-    Offsets source_ends;
+/// For the metrics, from the findings of the last round.
+struct FindingCounts {
+    int64_t losses = 0;
+    /// Those that are ahead or have moved.
+    int64_t groups = 0;
     int64_t offsets_after_promotion = 0;
 };
 
@@ -49,11 +37,13 @@ public:
     /// For one that connects like the current one.
     void update(Definition mirror);
     [[nodiscard]] const SyncState& state() const { return state_; }
+    [[nodiscard]] const FindingCounts& counts() const { return counts_; }
     /// Brings the state up to date, if the source responds within a few seconds.
     Task<> refresh();
 
     /// One attempt. would_block: nothing was promoted, and the text names the obstacle.
-    Task<Status> promote(client::MirrorCommand command);
+    /// `findings` gets those that the attempt was decided by, if it came that far.
+    Task<Status> promote(client::MirrorCommand command, std::optional<Findings>& findings);
 
     void stop();
     Task<> close();
@@ -73,8 +63,6 @@ private:
         OffsetReading reading;
         /// An error if a topic or partition of the source could not be created here.
         Status topics;
-        /// An error if a local topic has the name of one that should be copied.
-        Status conflicts;
     };
 
     Task<> run();
@@ -83,17 +71,23 @@ private:
     Task<Result<Snapshot>> read_source(bool reads_groups, bool requires_stable);
     Task<Status> add_topics(Snapshot& snapshot);
     Task<> read_ends(Snapshot& snapshot);
-    void await_records(Snapshot& snapshot);
+    Task<> read_expired(const SourceMetadata& cluster, const Topics& topics);
+    void await_records(const Snapshot& snapshot);
+    Task<> count_findings();
+    void collect_settings();
     /// Applies the offsets and settings whose records have arrived.
     Task<> settle();
-    Task<Status> commit(OffsetReading reading, bool is_ahead);
     Task<Status> copy_acls(const SourceMetadata& cluster);
-    void set_problem(const std::string& subject, const Status& status);
+    void set_problem(const std::string& subject,
+                     const Status& status,
+                     Problem::Blocks blocks = Problem::Blocks::nothing);
 
     Task<Status> attempt(Promotion& promotion);
-    Task<Status> prepare(const client::MirrorCommand& command, Topics& topics);
-    [[nodiscard]] Status check_caught_up(const Snapshot& snapshot, const Topics& topics) const;
+    Task<Status> prepare(Promotion& promotion, Topics& topics);
+    /// Sets the promotion's findings, and fails with the first that blocks it.
+    Task<Status> judge(Promotion& promotion);
     Task<Status> copy_the_rest(Snapshot snapshot, const Topics& topics);
+    Task<Status> commit_for_promotion(OffsetReading reading, const Topics& topics);
 
     Destination& destination_;
     Definition mirror_;
@@ -102,10 +96,15 @@ private:
     TopicSync topics_;
     SchemaImport schemas_;
     SyncState state_;
+    GroupSync groups_;
+    FindingCounts counts_;
     Survey survey_;
     std::optional<OffsetReading> pending_;
     /// When the source's ends were last read.
     Instant ends_read_at_ = kLongAgo;
+    /// When SyncState::first_unexpired was read, and for which topics and retention.
+    Instant expired_read_at_ = kLongAgo;
+    std::map<int64_t, std::vector<TopicPartition>> expired_read_for_;
     /// When the last complete round began.
     Instant last_round_ = kLongAgo;
     Instant next_round_;

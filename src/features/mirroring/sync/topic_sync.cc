@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
+#include "base/settings/requests.h"
 #include "base/settings/topic.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
@@ -31,6 +32,16 @@ const SourceTopic* running_source(const MetadataImage& image,
                    !mirrored.is_replaced_by(topic->id)
                ? topic
                : nullptr;
+}
+
+/// A topic that was promoted alone is in use here. 0.4.0 did not store which command it was.
+bool was_failed_over(const MetadataImage& image, const std::string& name) {
+    const MirroredTopic mirrored(image, name);
+    const MirrorEntry entry(image, mirrored.mirror);
+    const metadata::TopicPtr topic = image.topic(name);
+    return topic && mirrored.state == MirrorState::promoted &&
+           (entry.of(topic->id).contains(kFailedOver) ||
+            entry.definition().contains(key::kFinished));
 }
 
 bool is_same_topic(const MetadataImage& image,
@@ -95,7 +106,8 @@ Task<bool> TopicSync::has_no_schemas() {
 }
 
 Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cluster,
-                                                        bool reopens) {
+                                                        bool reopens,
+                                                        bool adopts) {
     std::vector<NewTopic> found;
     std::set<std::string> promoted;
     if (!reopens)
@@ -105,7 +117,8 @@ Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cl
     TimeSlice slice(destination_.runtime());
     for (const auto& [name, topic] : cluster.topics) {
         if (slice.is_over()) co_await slice.yield();
-        if (MirroredTopic(destination_.image(), name).mirror == mirror_.name ||
+        if ((MirroredTopic(destination_.image(), name).mirror == mirror_.name &&
+             !(adopts && was_failed_over(destination_.image(), name))) ||
             promoted.contains(name) ||
             !is_selected(mirror_, destination_.services().metadata.settings(), name, topic))
             continue;
@@ -113,6 +126,9 @@ Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cl
                         {{MirrorChange::kPartitions, std::to_string(topic.partitions.size())},
                          {key::kSourceTopicId, topic.id.is_zero() ? "" : to_string(topic.id)}}},
                        controller::check_topic_characters(name)};
+        const Settings& settings = destination_.services().metadata.settings();
+        fresh.item.values[MirrorChange::kReplicas] =
+            std::to_string(replicas_of_copy(destination_.image(), settings, name, topic));
         if (mirror_.values.contains(key::kFinished)) {
             fresh.status = fail(ErrorCode::policy_violation,
                                 "the source has it, but it was not copied before the switch");
@@ -135,6 +151,7 @@ Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cl
         if (plan) {
             fresh.item.values.merge(plan->copied);
             fresh.item.values.merge(plan->initial);
+            fresh.retention = std::move(plan->retention);
         } else {
             fresh.status = std::unexpected(plan.error());
         }
@@ -176,6 +193,56 @@ Task<Status> TopicSync::create(std::vector<NewTopic>& topics) {
     co_return Status();
 }
 
+Task<Status> TopicSync::adopt_unused(std::vector<NewTopic>& topics) {
+    const std::string reported = mirror_.text(kConflicts);
+    const int64_t default_partitions =
+        destination_.services().metadata.settings().number(setting::kNumPartitions);
+    std::map<std::string, metadata::TopicPtr> candidates;
+    for (const NewTopic& one : topics) {
+        const metadata::TopicPtr local = destination_.image().topic(one.item.name);
+        if (local && !one.status && one.status.error().code == ErrorCode::topic_already_exists &&
+            reported != "*" && !reported.contains(to_string(local->id)) &&
+            !used_.contains(local->id) && candidates.size() < kTopicsPerRound &&
+            std::cmp_equal(local->partitions.size(), default_partitions) &&
+            number_in(one.item.values, MirrorChange::kPartitions) >= default_partitions &&
+            destination_.image().config(metadata::ResourceType::topic, local->name).empty())
+            candidates.emplace(local->name, local);
+    }
+    if (candidates.empty()) co_return Status();
+    const Survey survey = co_await destination_.survey(kAllPartitions);
+    std::vector<std::string> names;
+    for (const auto& [name, local] : candidates) {
+        size_t empty = 0;
+        for (const auto& [index, partition] : local->partitions) {
+            const auto status = survey.find({local->id, index});
+            if (status == survey.end()) continue;
+            if (status->second.high_watermark > Offset{0}) used_.insert(local->id);
+            ++empty;
+        }
+        if (empty == local->partitions.size() && !used_.contains(local->id)) names.push_back(name);
+    }
+    CO_TRY(auto plans, co_await settings_of(std::move(names)));
+    Items items;
+    for (const NewTopic& one : topics) {
+        const auto plan = plans.find(one.item.name);
+        if (plan == plans.end() || !plan->second) continue;
+        // A record may arrive meanwhile. It stops the partition, and no setting may delete it then.
+        items.push_back(one.item);
+        items.back().values.merge(longer_retention(destination_.services().metadata.settings(), {},
+                                                   plan->second->copied));
+    }
+    if (items.empty()) co_return Status();
+    CO_TRY_STATUS(co_await destination_.change(mirror_, Operation::adopt_topics, items));
+    destination_.services().log.write(
+        LogLevel::info,
+        fmt::format("mirror {}: adopted {} empty topic(s) that a client had created; first: {}",
+                    mirror_.name, items.size(), items.front().name));
+    std::erase_if(topics, [this](const NewTopic& one) {
+        return MirroredTopic(destination_.image(), one.item.name).mirror == mirror_.name;
+    });
+    co_return Status();
+}
+
 Task<Status> TopicSync::add_partitions(const SourceMetadata& cluster, const Survey& survey) {
     const MetadataImage& image = destination_.image();
     Items items;
@@ -211,6 +278,8 @@ void TopicSync::forget_changes(const SourceMetadata& cluster) {
     };
     std::erase_if(pending_, has_ended);
     std::erase_if(refused_, has_ended);
+    std::erase_if(source_retention_, has_ended);
+    std::erase_if(used_, [&image](const Uuid& id) { return !image.topic(id); });
 }
 
 std::vector<std::string> TopicSync::next_topics(const SourceMetadata& cluster) {
@@ -235,9 +304,14 @@ Task<Status> TopicSync::read_settings(std::vector<std::string> topics) {
                 fail(plan.error().code, fmt::format("topic {}: {}", name, plan.error().detail));
         const metadata::TopicPtr topic = destination_.image().topic(name);
         if (!plan || !topic) continue;
-        MirrorChange::Item item = settings_change(
-            mirror_, destination_.image().config(metadata::ResourceType::topic, name),
-            plan->copied);
+        const Settings& local = destination_.services().metadata.settings();
+        const ConfigValues& current =
+            destination_.image().config(metadata::ResourceType::topic, name);
+        const Retention theirs = Retention::of(local, overridden(current, plan->retention));
+        source_retention_.erase(name);
+        if (!theirs.shorter_in(Retention::of(local, overridden(current, plan->copied))).empty())
+            source_retention_.emplace(name, theirs);
+        MirrorChange::Item item = settings_change(mirror_, current, plan->copied);
         const bool is_empty = item.values.empty() && item.removed.empty();
         item.name = name;
         item.values[MirrorChange::kTopicId] = to_string(topic->id);
@@ -316,16 +390,17 @@ Task<Status> TopicSync::store_progress(const Survey& survey) {
     co_return Status();
 }
 
-std::vector<std::string> TopicSync::notes() const {
-    std::vector<std::string> all;
+std::vector<Difference> TopicSync::differences() const {
+    std::vector<Difference> all;
     all.reserve(skipped_.size() + refused_.size());
     for (const auto& [setting, topic] : skipped_)
         all.push_back(
-            fmt::format("the setting {} of topic {} and perhaps others is not copied: this cluster "
-                        "does not support it, or not that value",
-                        in_quotes(setting), topic));
+            {fmt::format("the setting {} of topic {} and perhaps others is not copied: this "
+                         "cluster does not support it, or not that value",
+                         in_quotes(setting), topic)});
     for (const auto& [topic, change] : refused_)
-        all.push_back(fmt::format("a setting of topic {} is not copied: {}", topic, change.error));
+        all.push_back(
+            {fmt::format("a setting of topic {} is not copied: {}", topic, change.error)});
     return all;
 }
 

@@ -12,6 +12,7 @@
 
 #include "contracts/schema_registry.h"
 #include "features/mirroring/destination.h"
+#include "features/mirroring/findings/sync_state.h"
 #include "features/mirroring/source.h"
 #include "features/mirroring/sync/plan.h"
 
@@ -23,6 +24,8 @@ struct NewTopic {
     MirrorChange::Item item;
     /// topic_already_exists: a local topic has its name.
     Status status;
+    /// TopicSettings::retention, once its settings have been read.
+    ConfigValues retention{};
 };
 
 class TopicSync {
@@ -33,11 +36,16 @@ public:
               broker::SchemaRegistry& registry)
         : destination_(destination), source_(source), mirror_(mirror), registry_(registry) {}
 
-    /// Changes nothing. Unless it `reopens` them, names that were promoted are left out.
+    /// Changes nothing. Unless it `reopens` them, names that were promoted and deleted are left out. If it
+    /// `adopts`, the topics of a failover count as local ones.
     Task<Result<std::vector<NewTopic>>> find_new(const SourceMetadata& cluster,
-                                                 bool reopens = false);
+                                                 bool reopens = false,
+                                                 bool adopts = false);
     /// Creates those without an error, and sets the errors of those that fail.
     Task<Status> create(std::vector<NewTopic>& topics);
+    /// A client that asks for a topic creates it, perhaps before the mirror does. This adopts the
+    /// conflicting topics that look like that and have never had a record, and removes them from `topics`.
+    Task<Status> adopt_unused(std::vector<NewTopic>& topics);
     Task<Status> add_partitions(const SourceMetadata& cluster, const Survey& survey);
 
     /// Those of topics that are no longer being copied from that cluster.
@@ -54,8 +62,12 @@ public:
     /// Stores how complete the compacted topics are, and removes the entries of deleted topics.
     Task<Status> store_progress(const Survey& survey);
 
-    /// A sentence for each setting that is not copied.
-    [[nodiscard]] std::vector<std::string> notes() const;
+    /// The settings that are not copied.
+    [[nodiscard]] std::vector<Difference> differences() const;
+    /// By topic, where the source keeps more than the copy.
+    [[nodiscard]] const std::map<std::string, Retention>& source_retention() const {
+        return source_retention_;
+    }
 
 private:
     struct Change {
@@ -77,6 +89,9 @@ private:
     std::map<std::string, Change> refused_;
     /// By setting, one topic that has it.
     std::map<std::string, std::string> skipped_;
+    std::map<std::string, Retention> source_retention_;
+    /// The conflicting topics that have had records.
+    std::set<Uuid> used_;
 };
 
 }  // namespace ottla::mirroring

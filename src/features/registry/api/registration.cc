@@ -75,7 +75,7 @@ private:
 ApiResult<void> Candidate::read() {
     TRY(const Json body, web::parse_body(call_.request.body));
     TRY(content_, Content::read(body));
-    content_.rule_set.clear();
+    if (!call_.options.imports) content_.rule_set.clear();
     names_version_ = content_.property(SchemaMetadata::kVersionProperty).has_value();
     TRY(const auto id, web::integer_in(body, "id"));
     TRY(const auto number, web::integer_in(body, "version"));

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the broker that runs a mirror's periodic work has learned about the source. It is in that
+// broker's memory only, so each part has the time when it was read.
+// pure
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "features/mirroring/definition.h"
+#include "features/mirroring/messages.h"
+#include "security/acl.h"
+
+namespace ottla::mirroring {
+
+/// Which records a topic keeps.
+struct Retention {
+    static constexpr int64_t kUnlimited = INT64_MAX;
+
+    /// `config`: the topic's own settings.
+    static Retention of(const Settings& brokers, const ConfigValues& config);
+    /// The settings under which `other` deletes records that this one keeps.
+    [[nodiscard]] std::vector<std::string> shorter_in(const Retention& other) const;
+
+    int64_t ms = kUnlimited;
+    int64_t bytes = kUnlimited;
+    bool deletes = true;
+    bool compacts = false;
+};
+
+/// Sorted by partition.
+using GroupPositions = std::vector<std::pair<PartitionKey, Offset>>;
+
+struct GroupStatus {
+    enum class State : uint8_t { waiting, mirrored, ahead, moved };
+
+    bool is_share = false;
+    State state = State::waiting;
+    /// Its offsets in the topics that are not promoted. They are shared, so that the state is cheap to copy.
+    std::shared_ptr<const GroupPositions> at_source = std::make_shared<GroupPositions>();
+    std::shared_ptr<const GroupPositions> stored = at_source;
+    /// When its offsets at the source were last seen to change.
+    Instant changed_at = kLongAgo;
+    /// When the offsets that are stored here were read.
+    std::optional<Instant> read_at;
+    /// The topics of which it has an offset in an open transaction. Only a promotion asks for them.
+    std::vector<std::string> unstable_topics;
+    std::string error;
+};
+
+/// Why something is not being copied.
+struct Problem {
+    enum class Blocks : uint8_t { nothing, all_topics, any_promotion };
+
+    std::string text;
+    Blocks blocks = Blocks::nothing;
+};
+
+struct SourceShape {
+    size_t partitions = 0;
+    size_t replicas = 0;
+};
+
+/// A difference in settings or schemas that the mirror cannot remove.
+struct Difference {
+    std::string text;
+    std::string cure{};
+};
+
+struct SyncState {
+    /// By what is not being copied.
+    std::map<std::string, Problem> problems;
+    std::vector<Difference> settings;
+    std::vector<Difference> schemas;
+    /// When the source's topics were last listed, and those of them that the mirror has, by local id.
+    std::optional<Instant> topics_read_at;
+    std::map<Uuid, SourceShape> source_topics;
+    /// By topic, where it keeps more than the copy.
+    std::map<std::string, Retention> source_retention;
+    /// The source's ends, also of paused, stopped and promoted partitions.
+    Offsets source_ends;
+    /// The partitions whose end is unknown, or may be higher at a replica that does not respond.
+    std::vector<PartitionKey> uncertain_ends;
+    /// The source's first offset that is within the copy's retention.ms, where it has older ones.
+    /// Only a promotion asks for them.
+    Offsets first_unexpired;
+    /// When all groups were last read.
+    std::optional<Instant> groups_read_at;
+    std::map<std::string, GroupStatus> groups;
+    /// Sorted. Null unless they are copied and have been read.
+    std::shared_ptr<const std::vector<security::Acl>> source_acls;
+};
+
+}  // namespace ottla::mirroring

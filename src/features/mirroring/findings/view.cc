@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/findings/view.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/settings/topic.h"
+#include "controller/access_rules.h"
+#include "features/mirroring/sync/plan.h"
+
+namespace ottla::mirroring {
+namespace {
+
+constexpr std::string_view kVendorTopics[] = {"__CruiseControlMetrics",
+                                              "__KafkaCruiseControl",
+                                              "__amazon_msk_",
+                                              "__redpanda.",
+                                              "__strimzi_canary",
+                                              "_confluent-command",
+                                              "_confluent-controlcenter",
+                                              "_confluent-durability-audit",
+                                              "_confluent-link-metadata",
+                                              "_confluent-metrics",
+                                              "_confluent-monitoring",
+                                              "_confluent-quotas",
+                                              "_confluent-telemetry",
+                                              "_confluent-tier-state",
+                                              "_confluent_balancer_",
+                                              "_redpanda.",
+                                              "_redpanda_e2e_probe",
+                                              "confluent-audit-log-events",
+                                              "strimzi.cruisecontrol."};
+
+std::string_view stop_reason(const ConfigValues& entry) {
+    return text_in(entry, entry.contains(key::kStopped) ? key::kStopped : key::kUnconfirmed);
+}
+
+void describe_copy(PartitionView& view,
+                   const ConfigValues& entry,
+                   const PartitionStatus* status,
+                   Instant now) {
+    view.problem = stop_reason(entry);
+    if (!view.problem.empty() || (status != nullptr && status->is_stopped)) view.state = "stopped";
+    if (view.problem.empty())
+        view.problem = status != nullptr ? status->reason : "its leader here does not respond";
+    view.missed = number_in(entry, key::kMissed).value_or(0);
+    view.missed_end = number_in(entry, key::kMissedEnd).value_or(0);
+    view.kept_below = number_in(entry, kKeptBelow);
+    if (status == nullptr) return;
+    // The leader knows it before the metadata does.
+    view.missed = std::max(view.missed, status->missed);
+    view.confirmed_at = status->confirmed_at;
+    view.only_at_source = status->only_at_source;
+    if (view.state != "stopped" || view.source_end < 0)
+        view.source_end = std::max(view.source_end, status->source_end.value());
+    if (view.source_end >= 0) view.lag = std::max<int64_t>(view.source_end - view.log_end, 0);
+    if (status->source_end != kNoOffset) view.lag_seconds = status->lag_seconds(now);
+}
+
+void describe_promoted(PartitionView& view, const ConfigValues& entry) {
+    const auto end = number_in(entry, key::kPromotedEnd);
+    if (end && view.source_end >= 0) view.lag = std::max<int64_t>(view.source_end - *end, 0);
+    if (end && view.lag > 0)
+        view.problem = fmt::format("the source's records from offset {} on are not here", *end);
+    view.may_differ = entry.contains(key::kStopped) || entry.contains(key::kUnconfirmed);
+    if (!view.may_differ && (view.lag <= 0 || !entry.contains(key::kAcceptedEnd))) return;
+    view.problem = "the source may have other records at any offset, so save all of them";
+    if (const std::string_view stop = stop_reason(entry); !stop.empty())
+        view.problem += fmt::format("; the copy had stopped because {}", stop);
+}
+
+TopicView topic_view(const MetadataImage& image,
+                     const Settings& brokers,
+                     const metadata::Topic& topic,
+                     const Observation& seen) {
+    const MirroredTopic mirrored(image, topic.name);
+    const MirrorEntry entry(image, mirrored.mirror);
+    TopicView view{.name = topic.name,
+                   .id = topic.id,
+                   .state = mirrored.state,
+                   .is_named = !seen.named || seen.named->contains(topic.name),
+                   .is_adopted = entry.of(topic.id).contains(key::kAdoptedAt),
+                   .has_source_id = !mirrored.source_id.is_zero(),
+                   .replicas = replicas_of(topic),
+                   .retention = Retention::of(
+                       brokers, image.config(metadata::ResourceType::topic, topic.name))};
+    for (const auto& [index, partition] : topic.partitions) {
+        PartitionView one{{topic.id, index}, mirror_state_name(mirrored.state)};
+        const auto found = seen.survey.find(one.key);
+        const PartitionStatus* const status = found == seen.survey.end() ? nullptr : &found->second;
+        if (const auto end = seen.sync.source_ends.find(one.key);
+            end != seen.sync.source_ends.end())
+            one.source_end = end->second.value();
+        if (status != nullptr) one.log_end = status->high_watermark.value();
+        if (mirrored.is_read_only()) {
+            describe_copy(one, entry.of(topic.id, index), status, seen.now);
+        } else {
+            describe_promoted(one, entry.of(topic.id, index));
+        }
+        view.partitions.push_back(std::move(one));
+    }
+    return view;
+}
+
+bool covers_any(const security::Acl& acl, const std::set<std::string>& topics) {
+    if (acl.resource != security::ResourceType::topic || topics.empty()) return false;
+    if (acl.pattern != security::PatternType::prefixed)
+        return acl.name == "*" || topics.contains(acl.name);
+    const auto first = topics.lower_bound(acl.name);
+    return first != topics.end() && first->starts_with(acl.name);
+}
+
+std::vector<LocalAcl> local_acls(const MetadataImage& image,
+                                 const MirrorView& view,
+                                 std::set<std::string> mirrored) {
+    if (image.acls.size() == 0) return {};
+    std::set<std::string> named;
+    std::set<std::string> others;
+    for (const TopicView& topic : view.topics) {
+        if (topic.state != MirrorState::promoted) mirrored.insert(topic.name);
+        if (topic.is_named) named.insert(topic.name);
+    }
+    for (const auto& [name, topic] : image.topics) {
+        if (!mirrored.contains(topic->name)) others.insert(topic->name);
+    }
+    const MirrorEntry entry(image, view.name);
+    std::vector<LocalAcl> acls;
+    for (const auto& [id, record] : image.acls) {
+        const security::Acl acl = controller::acl_of(*record);
+        if (is_copied_acl(acl))
+            acls.push_back({id, acl, entry.own_acl_id(id) == id, covers_any(acl, mirrored),
+                            covers_any(acl, others), covers_any(acl, named)});
+    }
+    return acls;
+}
+
+}  // namespace
+
+bool is_vendor_topic(std::string_view name) {
+    return std::ranges::any_of(
+        kVendorTopics, [name](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+bool is_purged_topic(std::string_view name) { return name.ends_with("-repartition"); }
+
+Retention Retention::of(const Settings& brokers, const ConfigValues& config) {
+    const std::string policy = topic_text(brokers, config, topic_setting::kCleanupPolicy);
+    Retention made{.deletes = policy.contains("delete"), .compacts = policy.contains("compact")};
+    const auto limit = [&](TopicNumberKey name) {
+        const int64_t value = topic_number(brokers, config, name);
+        return made.deletes && value >= 0 ? value : kUnlimited;
+    };
+    made.ms = limit(topic_setting::kRetentionMs);
+    made.bytes = limit(topic_setting::kRetentionBytes);
+    return made;
+}
+
+std::vector<std::string> Retention::shorter_in(const Retention& other) const {
+    std::vector<std::string> names;
+    const bool is_limited = other.ms < ms || other.bytes < bytes;
+    if ((other.compacts && !compacts) || (is_limited && !deletes))
+        names.emplace_back("cleanup.policy");
+    if (deletes && other.bytes < bytes) names.emplace_back("retention.bytes");
+    if (deletes && other.ms < ms) names.emplace_back("retention.ms");
+    return names;
+}
+
+std::string PartitionView::reason() const {
+    if (missed == 0) return problem;
+    return fmt::format("missed {} offset(s) below {}, which the source had deleted{}{}", missed,
+                       missed_end, problem.empty() ? "" : "; ", problem);
+}
+
+MirrorView view_of(const MetadataImage& image,
+                   const Settings& brokers,
+                   const Definition& mirror,
+                   Observation seen) {
+    const bool is_finished = mirror.values.contains(key::kFinished);
+    MirrorView view{.purpose = seen.purpose,
+                    .name = mirror.name,
+                    .is_about_all = !seen.named,
+                    .adopts = seen.adopts,
+                    .copies_groups = mirror.groups.include.has_value(),
+                    .copies_acls = mirror.text("acls.enable") == "true" && !is_finished,
+                    .follows_log_start = mirror.follows_log_start,
+                    .now = seen.now,
+                    .wall_time = seen.wall_time};
+    for (const metadata::TopicPtr& topic : MirrorEntry(image, mirror.name).topics())
+        view.topics.push_back(topic_view(image, brokers, *topic, seen));
+    view.acls = local_acls(image, view, std::move(seen.adopted));
+    view.sync = std::move(seen.sync);
+    return view;
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// MirrorView: all that is known about a mirror and its source at one moment, decoded into types. The
+// findings and the rows of the reports are made from it.
+// pure
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "features/mirroring/findings/sync_state.h"
+
+namespace ottla::mirroring {
+
+using Topics = std::vector<metadata::TopicPtr>;
+
+/// A topic that a vendor's brokers or monitoring write for as long as the source runs.
+bool is_vendor_topic(std::string_view name);
+/// Kafka Streams deletes the records of such a topic as soon as it has processed them.
+bool is_purged_topic(std::string_view name);
+
+struct PartitionView {
+    PartitionKey key;
+    std::string_view state;
+    /// -1 where it is not known.
+    int64_t source_end = -1;
+    int64_t log_end = -1;
+    int64_t lag = -1;
+    int64_t lag_seconds = -1;
+    /// Why it waits or is stopped. For a promoted one, what only the source has.
+    std::string problem{};
+    /// The offsets that the source deleted before they were copied, and where they end.
+    int64_t missed = 0;
+    int64_t missed_end = 0;
+    /// How many offsets the source has before the local log start.
+    int64_t only_at_source = 0;
+    /// The source's log start at the adoption, if this log started earlier.
+    std::optional<int64_t> kept_below{};
+    /// It was promoted although the source may have other records below the local end.
+    bool may_differ = false;
+    /// When the source's log was last seen to continue it.
+    Instant confirmed_at = kLongAgo;
+
+    /// The column of `ottla mirror describe`.
+    [[nodiscard]] std::string reason() const;
+};
+
+struct TopicView {
+    std::string name;
+    Uuid id;
+    MirrorState state = MirrorState::none;
+    /// The command names it.
+    bool is_named = false;
+    bool is_adopted = false;
+    bool has_source_id = false;
+    size_t replicas = 0;
+    Retention retention{};
+    std::vector<PartitionView> partitions{};
+};
+
+/// A topic that `create` or `alter` is about to create or adopt.
+struct PlannedTopic {
+    std::string name;
+    size_t replicas = 0;
+    size_t source_replicas = 0;
+    /// It is adopted, is not protected, and may have records.
+    bool has_records_at_stake = false;
+    /// Before the command, afterwards, and at the source.
+    Retention before{};
+    Retention after{};
+    Retention at_source{};
+};
+
+struct LocalAcl {
+    Uuid id;
+    security::Acl acl;
+    /// The mirror removes it when the source does.
+    bool is_copy = false;
+    /// It applies to a topic of the mirror, and to any other local topic.
+    bool covers_mirrored = false;
+    bool covers_other = false;
+    /// It applies to a topic that the command names.
+    bool covers_named = false;
+};
+
+enum class Purpose : uint8_t { describe, set_up, promote, fail_over };
+
+struct MirrorView {
+    Purpose purpose = Purpose::describe;
+    std::string name;
+    /// The command is about all topics, also those that only the source has.
+    bool is_about_all = true;
+    bool adopts = false;
+    bool copies_groups = false;
+    bool copies_acls = false;
+    bool follows_log_start = true;
+    Instant now;
+    WallTime wall_time;
+    std::vector<TopicView> topics{};
+    std::vector<PlannedTopic> planned{};
+    /// Those on topics, groups and transactional ids.
+    std::vector<LocalAcl> acls{};
+    SyncState sync{};
+};
+
+/// What a view is made from.
+struct Observation {
+    Purpose purpose = Purpose::describe;
+    /// Nothing: all topics.
+    std::optional<std::set<std::string>> named{};
+    Survey survey{};
+    SyncState sync{};
+    Instant now{};
+    WallTime wall_time{};
+    /// Local topics that are about to be adopted.
+    std::set<std::string> adopted{};
+    bool adopts = false;
+};
+
+MirrorView view_of(const MetadataImage& image,
+                   const Settings& brokers,
+                   const Definition& mirror,
+                   Observation seen);
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/mirroring/sync/group_sync.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "base/time_slice.h"
+#include "base/uuid.h"
+#include "ottla/log.h"
+
+namespace ottla::mirroring {
+namespace {
+
+std::shared_ptr<const GroupPositions> positions_of(const broker::MirroredGroup& group) {
+    GroupPositions positions;
+    positions.reserve(group.offsets.size());
+    for (const broker::MirroredOffset& one : group.offsets)
+        positions.emplace_back(one.partition, one.offset);
+    std::ranges::sort(positions);
+    return std::make_shared<const GroupPositions>(std::move(positions));
+}
+
+}  // namespace
+
+std::multimap<std::string, Uuid> GroupSync::stored_names() const {
+    const MirrorEntry entry(destination_.image(), mirror_.name);
+    std::multimap<std::string, Uuid> names;
+    for (const metadata::TopicPtr& topic : entry.topics()) {
+        for (const auto& [name, value] : entry.of(topic->id)) {
+            if (name.starts_with(kGroupKeyPrefix))
+                names.emplace(name.substr(kGroupKeyPrefix.size()), topic->id);
+        }
+    }
+    return names;
+}
+
+std::set<std::string> GroupSync::known() const {
+    std::set<std::string> names = mirror_.plain_names("groups.include", mirror_.groups);
+    for (const auto& [id, topic] : stored_names()) names.insert(id);
+    for (const auto& [id, group] : state_.groups) names.insert(id);
+    return names;
+}
+
+Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading, Instant began) {
+    if (source.status) {
+        state_.groups_read_at = began;
+        std::erase_if(state_.groups,
+                      [&](const auto& one) { return !source.groups.contains(one.first); });
+    }
+    TimeSlice slice(destination_.runtime());
+    for (const broker::MirroredGroup& group : reading.groups) {
+        if (slice.is_over()) co_await slice.yield();
+        GroupStatus& status = state_.groups[group.id];
+        status.is_share = group.is_share;
+        auto positions = positions_of(group);
+        // A partition that is new to the list may only have been added to the mirror.
+        const auto has_moved = [&positions](const auto& before) {
+            const auto now = std::ranges::lower_bound(*positions, before.first, {},
+                                                      &GroupPositions::value_type::first);
+            return now != positions->end() && now->first == before.first && *now != before;
+        };
+        if (std::ranges::any_of(*status.at_source, has_moved)) status.changed_at = reading.at;
+        status.at_source = *positions == *status.stored ? status.stored : std::move(positions);
+    }
+    for (const auto& [id, group] : source.groups) {
+        if (!group.unstable_topics.empty() || state_.groups.contains(id))
+            state_.groups[id].unstable_topics = group.unstable_topics;
+    }
+    std::erase_if(state_.groups, [](const auto& one) {
+        return one.second.at_source->empty() && one.second.unstable_topics.empty();
+    });
+    co_await store_names(source, reading);
+}
+
+Task<> GroupSync::store_names(const SourceGroups& source, const OffsetReading& reading) {
+    constexpr size_t kMaxChanges = 1000;
+    constexpr size_t kMaxIdBytes = 1000;
+    const auto stored = stored_names();
+    std::map<Uuid, MirrorChange::Item> changes;
+    size_t count = 0;
+    for (const auto& [id, topic] : stored) {
+        if (source.status && !source.groups.contains(id) && ++count <= kMaxChanges)
+            changes[topic].removed.push_back(std::string(kGroupKeyPrefix) + id);
+    }
+    for (const broker::MirroredGroup& group : reading.groups) {
+        if (!stored.contains(group.id) && group.id.size() <= kMaxIdBytes && ++count <= kMaxChanges)
+            changes[group.offsets.front().partition.topic_id].values.emplace(
+                std::string(kGroupKeyPrefix) + group.id, "");
+    }
+    Items items;
+    for (auto& [topic, item] : changes) {
+        item.name = to_string(topic);
+        items.push_back(std::move(item));
+    }
+    if (!items.empty())
+        (void)co_await destination_.change(mirror_, Operation::note, std::move(items));
+}
+
+Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool is_ahead) {
+    using State = GroupStatus::State;
+    const Instant read_at = reading.at;
+    std::vector<broker::MirroredGroup> groups =
+        plan_offsets(destination_.image(), std::move(reading), survey);
+    const auto was_ahead = [](const auto& one) { return one.second.state == State::ahead; };
+    if (is_ahead && !groups.empty() && std::ranges::none_of(state_.groups, was_ahead))
+        destination_.services().log.write(
+            LogLevel::warning,
+            fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
+    std::map<std::string, std::shared_ptr<const GroupPositions>> sent;
+    for (const broker::MirroredGroup& group : groups) {
+        sent[group.id] = positions_of(group);
+        // A failover must know it even if the response has not arrived.
+        State& state = state_.groups[group.id].state;
+        if (is_ahead && state != State::moved) state = State::ahead;
+    }
+    const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
+    Status status;
+    for (const auto& [id, result] : results) {
+        GroupStatus& group = state_.groups[id];
+        group.error = result.error;
+        if (!result.error.empty()) {
+            status = fail(ErrorCode::would_block,
+                          fmt::format("group {}: {}", in_quotes(id), result.error));
+            continue;
+        }
+        group.state = is_ahead ? State::ahead : State::mirrored;
+        if (result.has_moved) group.state = State::moved;
+        group.stored = *sent.at(id) == *group.at_source ? group.at_source : sent.at(id);
+        group.read_at = read_at;
+    }
+    co_return status;
+}
+
+Task<Status> GroupSync::copy_settings(bool of_all) {
+    constexpr size_t kGroupsPerRequest = 100;
+    const auto is_copied = [this](const std::string& id) {
+        const auto group = state_.groups.find(id);
+        if (group == state_.groups.end() || !group->second.is_share ||
+            group->second.state == GroupStatus::State::moved)
+            return false;
+        return std::ranges::any_of(*group->second.at_source, [this](const auto& one) {
+            const metadata::TopicPtr topic = destination_.image().topic(one.first.topic_id);
+            return topic && MirroredTopic(destination_.image(), topic->name).is_read_only();
+        });
+    };
+    std::erase_if(settings_, [&](const auto& one) { return !is_copied(one.first); });
+    std::erase_if(differences_, [&](const auto& one) { return !is_copied(one.first); });
+    std::vector<std::string> ids;
+    for (auto at = state_.groups.upper_bound(of_all ? "" : last_read_);
+         at != state_.groups.end() && (of_all || ids.size() < kGroupsPerRequest); ++at) {
+        if (is_copied(at->first)) ids.push_back(at->first);
+    }
+    last_read_ = ids.size() == kGroupsPerRequest ? ids.back() : "";
+    for (size_t at = 0; at < ids.size(); at += kGroupsPerRequest)
+        CO_TRY_STATUS(co_await copy_settings_of(
+            std::span(ids).subspan(at, std::min(kGroupsPerRequest, ids.size() - at))));
+    co_return Status();
+}
+
+Task<Status> GroupSync::copy_settings_of(std::span<const std::string> groups) {
+    CO_TRY(const auto configs, co_await source_.configs(groups, client::ConfigOf::group));
+    const auto note = [this](const std::string& id, std::string_view why, const char* cure) {
+        differences_[id] = {fmt::format("the settings of group {} {}", in_quotes(id), why), cure};
+    };
+    Items items;
+    for (const auto& [id, config] : configs) {
+        differences_.erase(id);
+        if (!config) {
+            note(id, "cannot be read at the source",
+                 "its user there needs DescribeConfigs on the group");
+            continue;
+        }
+        GroupSettings plan = plan_group_settings(
+            destination_.services().metadata.settings(),
+            destination_.image().config(metadata::ResourceType::group, id), settings_[id], *config);
+        settings_[id] = std::move(plan.at_source);
+        if (!plan.differing.empty())
+            note(id, fmt::format("differ from the source's in {}", fmt::join(plan.differing, ", ")),
+                 "the source does not set them, or this cluster does not allow its values");
+        plan.change.name = id;
+        if (!plan.change.values.empty() || !plan.change.removed.empty())
+            items.push_back(std::move(plan.change));
+    }
+    if (items.empty()) co_return Status();
+    CO_TRY(const auto errors,
+           co_await destination_.change(mirror_, Operation::update_groups, std::move(items)));
+    for (const auto& [id, error] : errors) note(id, "are not copied: " + error.detail, "");
+    co_return Status();
+}
+
+std::vector<Difference> GroupSync::differences() const {
+    std::vector<Difference> all;
+    all.reserve(differences_.size());
+    for (const auto& [id, difference] : differences_) all.push_back(difference);
+    return all;
+}
+
+}  // namespace ottla::mirroring

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// GroupSync: stores the offsets of a mirror's groups and the settings of its share groups, and remembers
+// where each group is on both sides.
+// The metadata has the groups' names, because a source need not list a group that has no members.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "features/mirroring/destination.h"
+#include "features/mirroring/findings/sync_state.h"
+#include "features/mirroring/source.h"
+#include "features/mirroring/sync/plan.h"
+
+namespace ottla::mirroring {
+
+class GroupSync {
+public:
+    /// It keeps `state.groups` up to date.
+    GroupSync(Destination& destination, Source& source, const Definition& mirror, SyncState& state)
+        : destination_(destination), source_(source), mirror_(mirror), state_(state) {}
+
+    /// The groups that were seen before, and those that groups.include names.
+    [[nodiscard]] std::set<std::string> known() const;
+    /// `began`: before the first request of that reading.
+    Task<> learn(const SourceGroups& source, const OffsetReading& reading, Instant began);
+    /// Stores the offsets as far as the copies have their records.
+    Task<Status> commit(OffsetReading reading, const Survey& survey, bool is_ahead);
+    /// The settings of the share groups that have not moved: of all, or of the next hundred in turn.
+    Task<Status> copy_settings(bool of_all);
+    [[nodiscard]] std::vector<Difference> differences() const;
+
+private:
+    /// Each with the local topic in whose entry it is.
+    [[nodiscard]] std::multimap<std::string, Uuid> stored_names() const;
+    Task<Status> copy_settings_of(std::span<const std::string> groups);
+    Task<> store_names(const SourceGroups& source, const OffsetReading& reading);
+
+    Destination& destination_;
+    Source& source_;
+    const Definition& mirror_;
+    SyncState& state_;
+    /// By share group, its own settings at the source, as they were last read.
+    std::map<std::string, ConfigValues> settings_;
+    std::map<std::string, Difference> differences_;
+    std::string last_read_;
+};
+
+}  // namespace ottla::mirroring
