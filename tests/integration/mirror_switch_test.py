@@ -141,7 +141,8 @@ class Records(TwoSites):
         source, copy = self.enterContext(LocalCluster()), self.enterContext(without_default())
         wait_until(lambda: len(rows(source, "broker list")) == len(rows(copy, "broker list")) == 3)
         do(source, "topic create two --replication-factor 2")
-        self.assertIn("1 replica(s) here, and 2", said(self.west, f"mirror create m --source {source.address} --dry-run"))
+        preview = said(self.west, f"mirror create m --source {source.address} --dry-run")
+        self.assertIn("1 replica(s) here, and 2", preview)
         create(copy, source)
         self.assertEqual(len(rows(copy, "topic describe two")[0]["replica_ids"]), 2)
 
@@ -163,7 +164,8 @@ class Retention(TwoSites):
         wait_for(self.west, "old", log_end=5)
         wait_until(lambda: findings(self.west).get("starts_later") == ["old"])
         wait_until(lambda: "would lose records" in said(self.west, "cluster health"))
-        self.assertIn("starts 5 offset(s) later", "".join(Console(self.west.admin).call("Mirrors", {"name": "m"})["notes"]))
+        shown = Console(self.west.admin).call("Mirrors", {"name": "m"})["notes"]
+        self.assertIn("starts 5 offset(s) later", "".join(shown))
         for line in ("promote m old", "failover m old"):
             self.assertIn("starts 5 offset(s) later", said(self.west, f"mirror {line}"))
         self.assertNotIn("later", said(self.west, "mirror promote m t"))

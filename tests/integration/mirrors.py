@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the tests of mirroring share: commands, waits, the manual's procedures, a slow link, and a source with quirks."""
+"""What the tests of mirroring share: commands, waits, the manual's procedures, and links to a source."""
 
 import contextlib
 import io

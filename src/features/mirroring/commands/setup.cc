@@ -240,7 +240,8 @@ Task<Assessment> Setup::assess_plan() {
                  std::ranges::any_of(topic->partitions, may_have_records),
              Retention::of(brokers, current),
              Retention::of(brokers, overridden(current, copied_settings_[topic->name])),
-             Retention::of(brokers, overridden(current, one.retention))});
+             Retention::of(brokers, overridden(current, one.retention)),
+             !current.contains("cleanup.policy") && !current.contains("retention.ms")});
         seen.adopted.insert(topic->name);
     }
     // The topics that the mirror has already are judged afterwards.

@@ -264,8 +264,11 @@ private:
             (view_.follows_log_start &&
              (topic.at_source.ms < topic.before.ms || topic.at_source.bytes < topic.before.bytes));
         if (!topic.has_records_at_stake || names.empty() || !follows) return;
+        // Nobody has chosen to keep the older values of its keys, and they are going to expire anyway.
+        const bool is_harmless = topic.has_defaults && topic.before.ms != Retention::kUnlimited &&
+                                 names == std::vector<std::string>{"cleanup.policy"};
         found_.push_back(
-            {Severity::loss, "longer_retention",
+            {is_harmless ? Severity::note : Severity::loss, "longer_retention",
              fmt::format("topic {} keeps more records here than at the source, by its {}, and "
                          "would delete them to follow the source",
                          topic.name, fmt::join(names, " and ")),

@@ -70,6 +70,8 @@ struct PlannedTopic {
     Retention before{};
     Retention after{};
     Retention at_source{};
+    /// It has neither a cleanup.policy nor a retention.ms of its own.
+    bool has_defaults = false;
 };
 
 struct LocalAcl {
