@@ -47,7 +47,7 @@ ottla_module(app_commands PROTOCOL COLD
         common/environment.cc common/error_text.cc common/java_exception.cc common/java_web_options.cc
         common/mounted_secrets.cc common/setting_entries.cc common/setting_warnings.cc daemon/backend_options.cc
         daemon/machine_name.cc daemon/node_configuration.cc daemon/service_manager.cc daemon/start_command.cc
-        daemon/object_stores.cc
+        daemon/aws_auth.cc daemon/object_stores.cc
         inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/journal.cc inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc
         inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "base/aws_identity.h"
 #include "base/kerberos_login.h"
 #include "base/web_request.h"
 #include "ottla/runtime.h"
@@ -56,6 +57,12 @@ public:
                                             WebRequest request,
                                             Instant deadline,
                                             Event* stop) = 0;
+    /// Current keys of that identity. Only a broker has them, for its mirrors.
+    virtual Task<Result<AwsKeys>> aws_keys(ShardIndex /*shard*/,
+                                           AwsIdentity /*identity*/,
+                                           Instant /*deadline*/) {
+        co_return fail(ErrorCode::invalid_config, "only a mirror can log in with AWS IAM");
+    }
 
 protected:
     ~ExternalAuth() = default;

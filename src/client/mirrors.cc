@@ -8,6 +8,7 @@
 #include "client/retry.h"
 #include "protocol/describe_cluster.h"
 #include "security/bearer_login.h"
+#include "security/msk_iam.h"
 
 namespace ottla::client {
 namespace {
@@ -94,12 +95,25 @@ void visit_bearer(auto& member, auto& bearer) {
     member("oauth_tls", bearer.tls_options);
 }
 
+void visit_aws(auto& member, auto& aws) {
+    member("aws_access_key", aws.keys.access_key);
+    member("aws_secret_key", aws.keys.secret_key);
+    member("aws_session_token", aws.keys.session_token);
+    member("aws_profile", aws.profile);
+    member("aws_role", aws.role);
+    member("aws_role_session", aws.role_session);
+    member("aws_role_external_id", aws.role_external_id);
+    member("aws_sts_region", aws.sts_region);
+    member("aws_region", aws.region);
+}
+
 Status check_by_value(const security::SaslIdentity& sasl) {
-    constexpr std::string_view kMechanisms[] = {"", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512",
-                                                "OAUTHBEARER"};
+    constexpr std::string_view kMechanisms[] = {
+        "", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", security::kMskIam};
     if (std::ranges::count(kMechanisms, sasl.mechanism) == 0)
-        return fail(ErrorCode::invalid_config,
-                    "a mirror logs in with PLAIN, SCRAM, OAUTHBEARER or a client certificate");
+        return fail(
+            ErrorCode::invalid_config,
+            "a mirror logs in with PLAIN, SCRAM, OAUTHBEARER, AWS_MSK_IAM or a client certificate");
     if (!sasl.bearer) return {};
     const security::UrlScheme scheme = security::scheme_of(sasl.bearer->url);
     const bool is_web = scheme == security::UrlScheme::http || scheme == security::UrlScheme::https;
@@ -145,6 +159,8 @@ Result<std::string> MirrorLogin::encode() const {
         writer.out.close('}');
     }
     if (connection.sasl.bearer) visit_bearer(writer, *connection.sasl.bearer);
+    if (connection.sasl.bearer && connection.sasl.bearer->aws)
+        visit_aws(writer, *connection.sasl.bearer->aws);
     return writer.out.close('}').take();
 }
 
@@ -170,9 +186,12 @@ Result<MirrorLogin> MirrorLogin::decode(std::string_view text) {
     }
     if (std::ranges::any_of(login.registry_token, [](char c) { return c <= ' ' || c > '~'; }))
         return fail(ErrorCode::invalid_config, "bearer.auth.token is not a token");
-    if (login.connection.sasl.mechanism == "OAUTHBEARER") {
+    const bool is_iam = login.connection.sasl.mechanism == security::kMskIam;
+    if (is_iam || login.connection.sasl.mechanism == "OAUTHBEARER") {
         login.connection.sasl.bearer = std::make_shared<security::BearerLogin>();
         visit_bearer(reader, *login.connection.sasl.bearer);
+        if (is_iam || json.find("aws_access_key") != nullptr)
+            visit_aws(reader, login.connection.sasl.bearer->aws.emplace());
     }
     TRY_STATUS(check_by_value(login.connection.sasl));
     return login;
@@ -182,6 +201,11 @@ bool MirrorLogin::has_secret() const {
     return !connection.sasl.mechanism.empty() || !registry_user.empty() ||
            !registry_token.empty() || (registry_tls && !registry_tls->key.empty()) ||
            (connection.tls && !connection.tls->key.empty());
+}
+
+bool MirrorLogin::uses_own_identity() const {
+    const auto& bearer = connection.sasl.bearer;
+    return bearer && bearer->aws && bearer->aws->is_of_process();
 }
 
 std::string MirrorCommand::encode() const {

@@ -18,7 +18,7 @@ inline constexpr std::string_view kDescribeMirrors = "DescribeMirrors";
 /// For all other verbs. It needs Alter on the cluster.
 inline constexpr std::string_view kAlterMirrors = "AlterMirrors";
 
-/// How a mirror connects, by value. None of it makes a broker read a file.
+/// How a mirror connects, by value. None of it makes a broker read a file, unless it `uses_own_identity`.
 struct MirrorLogin {
     ConnectionOptions connection;
     /// USER:PASSWORD for schema.registry.url.
@@ -34,6 +34,8 @@ struct MirrorLogin {
     /// Errors never quote the text.
     static Result<MirrorLogin> decode(std::string_view text);
     [[nodiscard]] bool has_secret() const;
+    /// It signs with the AWS identity of the process, which only the brokers' configuration may ask for.
+    [[nodiscard]] bool uses_own_identity() const;
 };
 
 struct MirrorCommand {

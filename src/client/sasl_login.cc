@@ -6,6 +6,7 @@
 #include "client/issuer.h"
 #include "ottla/workers.h"
 #include "security/bearer_login.h"
+#include "security/msk_iam.h"
 
 namespace ottla::client {
 
@@ -53,6 +54,24 @@ Task<Result<std::string>> access_token(Ports ports,
         fmt::format("cannot get an OAuth token from {}: {}", login.url, fresh.error().detail));
 }
 
+Task<Result<std::unique_ptr<security::SaslClient>>> iam_client(
+    Runtime& runtime, const security::SaslIdentity& identity, std::string host, Instant deadline) {
+    AwsIdentity aws = identity.bearer->aws.value_or(AwsIdentity());
+    if (std::string region = security::region_of_msk_host(host); !region.empty())
+        aws.region = std::move(region);
+    if (aws.region.empty() || identity.external == nullptr)
+        co_return fail(ErrorCode::sasl_authentication_failed,
+                       fmt::format("the name {} has no AWS region: set AWS_REGION", host));
+    const Result<AwsKeys> keys = co_await identity.external->aws_keys(runtime.shard(), aws, deadline);
+    if (!keys)
+        co_return fail(ErrorCode::sasl_authentication_failed,
+                       "cannot get AWS credentials: " + keys.error().detail);
+    if (identity.mechanism == security::kMskIam)
+        co_return std::make_unique<security::MskIamClient>(*keys, aws.region, host, runtime.wall_time());
+    co_return std::make_unique<security::BearerClient>(
+        *identity.bearer, security::msk_bearer_token(*keys, aws.region, runtime.wall_time()));
+}
+
 }  // namespace
 
 Task<Result<std::string>> SaslLogin::begin(std::string host, Instant deadline) {
@@ -62,7 +81,9 @@ Task<Result<std::string>> SaslLogin::begin(std::string host, Instant deadline) {
         CO_TRY(GssapiStep first, co_await gssapi_->step("", deadline));
         co_return std::move(first.token);
     }
-    if (identity_.bearer) {
+    if (identity_.bearer && identity_.bearer->aws) {
+        CO_TRY(mechanism_, co_await iam_client(ports_.runtime, identity_, std::move(host), deadline));
+    } else if (identity_.bearer) {
         auto fetching = access_token(ports_, identity_.external, *identity_.bearer, deadline);
         CO_TRY(const std::string token, co_await std::move(fetching));
         mechanism_ = std::make_unique<security::BearerClient>(*identity_.bearer, token);

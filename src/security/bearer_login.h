@@ -5,7 +5,9 @@
 
 #include <array>
 #include <map>
+#include <optional>
 
+#include "base/aws_identity.h"
 #include "security/sasl.h"
 
 namespace ottla::security {
@@ -30,6 +32,8 @@ struct BearerLogin {
     std::map<std::string, std::string> unsecured_claims;
     std::map<std::string, std::string> extensions;  ///< KIP-342
     std::map<std::string, std::string> tls_options;  ///< `ssl.*`, for an https issuer
+    /// Instead of an issuer: the login of Amazon MSK, also with its own mechanism.
+    std::optional<AwsIdentity> aws;
 
     /// Kept between connections. Each shard touches only its own entry.
     std::array<AccessToken, 64> token_by_shard;

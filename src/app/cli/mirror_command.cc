@@ -87,7 +87,7 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     }
     if (!file) return {};
     TRY(const KeyValues properties, read_checked_properties(file, {}, kAdminCommand));
-    TRY(command.login, read_mirror_login(*file, properties));
+    TRY(command.login, read_mirror_login(*file, properties, true));
     if (const std::string servers = trimmed_property(properties, "bootstrap.servers");
         command.verb == "create" && command.source.empty() && !servers.empty()) {
         TRY(command.source, read_mirror_address(servers));

@@ -257,6 +257,7 @@ Result<std::string> check_property(PropertyUser user,
             property_rules::is_of_connection(key) ? find_broker_setting(key) : nullptr;
         const bool is_ignored = row != nullptr && !row->honoured() && row->moot.empty() &&
                                 !value.starts_with("org.apache.kafka.") &&
+                                !value.starts_with("software.amazon.msk.auth.iam.") &&
                                 java_trim(value) != row->default_value.value_or("");
         return is_ignored ? fmt::format("{} has no effect in this version", key) : "";
     }

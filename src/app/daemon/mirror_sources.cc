@@ -5,16 +5,24 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <map>
 
 #include "app/cli/cli.h"
 #include "app/cli/client_file.h"
+#include "app/common/environment.h"
+#include "app/common/text_file.h"
 #include "base/java_text.h"
 #include "base/mirror_settings.h"
 #include "client/mirrors.h"
+#include "remote/store/credential_formats.h"
+#include "security/bearer_login.h"
+#include "security/msk_iam.h"
 
 namespace ottla::app {
 namespace {
+
+constexpr std::string_view kAwsClasses = "software.amazon.msk.auth.iam.";
 
 std::unexpected<Error> bad_mirror_source(std::string_view key, std::string_view why) {
     return fail(ErrorCode::invalid_config, fmt::format("{}: {}", key, why));
@@ -121,6 +129,51 @@ Status read_registry_login(const std::string& origin,
     return {};
 }
 
+bool uses_iam(const KeyValues& properties) {
+    const std::string mechanism = trimmed_property(properties, "sasl.mechanism");
+    const auto is_of_aws = [&properties](std::string_view key) {
+        return trimmed_property(properties, key).starts_with(kAwsClasses);
+    };
+    return ascii_upper(trimmed_property(properties, "security.protocol")).starts_with("SASL_") &&
+           (mechanism == security::kMskIam ||
+            (mechanism == security::kBearer && (is_of_aws("sasl.login.callback.handler.class") ||
+                                                is_of_aws("sasl.client.callback.handler.class"))));
+}
+
+Result<AwsKeys> keys_of_profile(const remote::Environment& environment,
+                                const std::string& profile) {
+    std::string path = remote::first_variable(environment, {"AWS_SHARED_CREDENTIALS_FILE"});
+    if (path.empty()) path = remote::first_variable(environment, {"HOME"}) + "/.aws/credentials";
+    TRY(const std::string text, read_text_file(path));
+    const auto found = remote::parse_credentials_profile(text, profile);
+    if (!found) return bad_mirror_source(path, found.error().detail);
+    return AwsKeys{found->keys.access_key, found->keys.secret_key, found->keys.session_token};
+}
+
+Result<client::ConnectionOptions> iam_connection(const std::string& origin,
+                                                 const KeyValues& properties,
+                                                 bool for_request) {
+    const auto module =
+        security::parse_jaas_entry(trimmed_property(properties, "sasl.jaas.config"));
+    if (!module) return bad_mirror_source(origin, "sasl.jaas.config: " + module.error().detail);
+    Result<AwsIdentity> identity = security::read_aws_identity(*module);
+    if (!identity) return bad_mirror_source(origin, identity.error().detail);
+    const remote::Environment environment = environment_variables();
+    identity->region = remote::first_variable(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
+    if (for_request && identity->is_of_process() && !identity->profile.empty()) {
+        TRY(identity->keys, keys_of_profile(environment, identity->profile));
+    }
+    KeyValues transport = properties;
+    for (auto& [key, value] : transport) {
+        if (key == "security.protocol") value = java_trim(value).substr(std::strlen("SASL_"));
+    }
+    TRY(client::ConnectionOptions options, connection_options(origin, std::move(transport)));
+    options.sasl.mechanism = trimmed_property(properties, "sasl.mechanism");
+    options.sasl.bearer = std::make_shared<security::BearerLogin>();
+    options.sasl.bearer->aws = *std::move(identity);
+    return options;
+}
+
 Status load_mirror_source(const std::string& name, const KeyValues& properties, Configured& into) {
     const std::string origin = mirror_setting::name(name, "*");
     for (const auto& [key, value] : properties) {
@@ -149,7 +202,7 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
     std::string user;
     TRY_STATUS(
         set(mirror_setting::kRegistryUrl, registry_urls(properties_of_registry(properties), user)));
-    const Result<std::string> login = read_mirror_login(origin, properties);
+    const Result<std::string> login = read_mirror_login(origin, properties, false);
     if (login) return set(mirror_setting::kLogin, *login);
     const std::string& why = login.error().detail;
     return why.starts_with(origin) ? fail(ErrorCode::invalid_config, why)
@@ -170,9 +223,15 @@ Result<std::string> read_mirror_address(std::string_view servers) {
     return address;
 }
 
-Result<std::string> read_mirror_login(const std::string& origin, const KeyValues& properties) {
+Result<std::string> read_mirror_login(const std::string& origin,
+                                      const KeyValues& properties,
+                                      bool for_request) {
     client::MirrorLogin login;
-    TRY(login.connection, connection_options(origin, properties));
+    if (uses_iam(properties)) {
+        TRY(login.connection, iam_connection(origin, properties, for_request));
+    } else {
+        TRY(login.connection, connection_options(origin, properties));
+    }
     if (trimmed_property(properties, "client.id").empty())
         login.connection.client_id = "ottla-mirror";
     TRY_STATUS(read_registry_login(origin, properties, login));

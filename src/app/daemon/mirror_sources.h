@@ -11,8 +11,11 @@ namespace ottla::app {
 
 /// HOST:PORT,... from any form that bootstrap.servers allows.
 Result<std::string> read_mirror_address(std::string_view servers);
-/// For client::MirrorLogin::decode. `origin` is for errors.
-Result<std::string> read_mirror_login(const std::string& origin, const KeyValues& properties);
+/// For client::MirrorLogin::decode. `origin` is for errors. A login `for_request` gets the keys of an AWS
+/// profile by value, and a broker's own one reads them again when they change.
+Result<std::string> read_mirror_login(const std::string& origin,
+                                      const KeyValues& properties,
+                                      bool for_request);
 
 /// Turns `of_mirrors` into the settings of base/mirror_settings.h. invalid_config names the mistake.
 Status load_mirror_sources(Configured& configured);

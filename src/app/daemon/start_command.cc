@@ -14,6 +14,7 @@
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/container/image.h"
+#include "app/daemon/aws_auth.h"
 #include "app/daemon/backend_options.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
@@ -215,7 +216,8 @@ int run_node(const Configured& configured,
     }
     parts.key_renewal = &backend;
     for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
-    parts.external_auth = &backend.external_auth();
+    AwsAuth external_auth(backend);
+    parts.external_auth = &external_auth;
     const auto stores = open_broker_stores(backend, parts.settings);
     if (!stores) return fail_start(stores.error(), configured.settings, log);
     for (const auto& store : *stores) parts.object_stores.push_back(store.get());

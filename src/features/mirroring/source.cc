@@ -110,6 +110,12 @@ Status Source::configure(const broker::Services& services, const Definition& def
     TRY(const SourceAccess access, definition.access(services.node.settings));
     TRY(auto bootstrap, client::parse_bootstrap(access.address));
     TRY(login_, client::MirrorLogin::decode(access.login));
+    if (login_.uses_own_identity() && !definition.text(key::kSource).empty())
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("a broker's own AWS identity serves only a source in its "
+                                "configuration: put these properties there as ottla.mirror.{}.*, "
+                                "or name the keys with awsProfileName or awsRoleAccessKeyId",
+                                definition.name));
     login_.connection.sasl.external = services.node.external_auth;
     login_.connection.setup = {10s, 2min};
     login_.connection.stall_timeout = 15s;

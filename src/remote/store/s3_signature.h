@@ -8,17 +8,18 @@
 
 #include "base/http_client.h"
 #include "remote/store/store_config.h"
+#include "security/aws_signature.h"
 
 namespace ottla::remote {
 
-/// "a=1&b=2", in the form that is signed.
-std::string canonical_query(const std::map<std::string, std::string>& parameters);
+using security::canonical_query;
 
 /// Adds the headers of the signature. The URL has an encoded path and a canonical query, and header names are in lower
 /// case. Without an `x-amz-content-sha256` header, it hashes the body.
 void sign_s3_request(HttpRequest& request,
                      const AwsCredentials& credentials,
                      const std::string& region,
-                     WallTime now);
+                     WallTime now,
+                     const std::string& service = "s3");
 
 }  // namespace ottla::remote
