@@ -78,6 +78,18 @@ TEST_F(MirrorCopy, AbortedRecordsBecomeAGapAndMarkersStay) {
         "2+1 3+1 4+1 ");
 }
 
+TEST_F(MirrorCopy, OnlyATransactionWaitsForTheLastStableOffset) {
+    begin_behind({});
+    fetched.last_stable_offset = 1;
+    EXPECT_EQ(take({batch(0, "ab")}, 2), "0+2 ");
+    fetched.last_stable_offset = 2;
+    EXPECT_EQ(take({batch(2, "c", ProducerId{7}), batch(3, "d")}, 4), "");
+    fetched.last_stable_offset = 4;
+    EXPECT_EQ(
+        take({batch(2, "c", ProducerId{7}), batch(3, "d"), marker(4, ProducerId{7}, true)}, 5),
+        "2+1 3+1 4+1 ");
+}
+
 TEST_F(MirrorCopy, ASourceMayCutItsBatchesAnew) {
     begin_behind(batch(1, "bcd"));
     EXPECT_EQ(take({batch(0, "ab")}, 6), "");
