@@ -97,8 +97,8 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     CO_TRY(driver->raft_, co_await std::move(opening));
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
     driver->proposer_.emplace(ports.runtime, driver->gate_, driver->controller_, *driver->raft_,
-                              driver->options_.settings, raft_options,
-                              driver->options_.compares_clocks);
+                              driver->options_.settings, raft_options);
+    if (driver->options_.compares_clocks) driver->proposer_->compare_clocks();
     driver->balancer_ = std::make_shared<balancer::BalancerDriver>(
         ports.runtime, driver->controller_, *driver->proposer_, *driver->raft_, raft_options.log,
         driver->options_.metrics);

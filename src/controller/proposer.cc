@@ -71,15 +71,13 @@ Proposer::Proposer(Runtime& runtime,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
-                   const raft::RaftOptions& options,
-                   bool compares_clocks)
+                   const raft::RaftOptions& options)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),
       raft_(raft),
       log_(options.log),
       quotas_(quota_windows(settings)),
-      compares_clocks_(compares_clocks),
       started_(runtime.now()),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
@@ -236,18 +234,17 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         if (is_cluster_large()) copy.emplace(controller_.copy_for_elections());
         auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
         step.records = co_await run_on_worker(runtime_, next, copy.has_value());
-        if (step.records.empty() && maintenance.trash_due(controller_) <= now) {
-            const ClusterTime time = cluster_time();
-            if (time.earliest) {
-                // It reads only the image and the settings, which the lock protects.
-                auto expire = [&, wall_time = *time.earliest] {
-                    return maintenance.expire_trash(controller_, now, wall_time);
-                };
-                const bool is_long = controller_.image().configs.size() > max_inline_records_;
-                step.records = co_await run_on_worker(runtime_, expire, is_long);
-            }
-            if (time.earliest != time.own) maintenance.retry_trash(now);
+        const bool is_due = step.records.empty() && maintenance.trash_due(controller_) <= now;
+        const ClusterTime time = is_due ? cluster_time() : ClusterTime();
+        if (time.earliest) {
+            // It reads only the image and the settings, which the lock protects.
+            auto expire = [&, wall_time = *time.earliest] {
+                return maintenance.expire_trash(controller_, now, wall_time);
+            };
+            const bool is_long = controller_.image().configs.size() > max_inline_records_;
+            step.records = co_await run_on_worker(runtime_, expire, is_long);
         }
+        if (is_due && time.earliest != time.own) maintenance.retry_trash(now);
     }
     Result<bool> written = co_await write(step, epoch);
     lock_.give_back(1);

@@ -38,12 +38,13 @@ public:
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
-             const raft::RaftOptions& options,
-             bool compares_clocks);
+             const raft::RaftOptions& options);
 
     /// The node keeps it up to date (node/quorum/clock_watch.h). These two work without an epoch.
     [[nodiscard]] Clocks& clocks() { return clocks_; }
     [[nodiscard]] ClusterTime cluster_time() const;
+    /// From now on the trash waits for the clocks of other nodes.
+    void compare_clocks() { compares_clocks_ = true; }
 
     /// Waits until no work of an earlier epoch is left, and gives the controller this image.
     Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
@@ -89,7 +90,7 @@ private:
     Instant next_warning_;
     MutationQuotas quotas_;
     Clocks clocks_;
-    const bool compares_clocks_;
+    bool compares_clocks_ = false;
     const Instant started_;
     raft::BatchLimits limits_;
     /// A decision with more records is encoded, replayed and freed by a worker.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/tiering/tiering.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -115,8 +117,9 @@ private:
             if (services_.metadata.image().topic(topic)) co_return Status();
             if (entries && std::ranges::any_of(*entries, is_its_log))
                 co_return fail(ErrorCode::invalid_config,
-                               "the metadata has lost " + topic + ": run `ottla topic undelete " +
-                                   topic + "` to read the remote segments again");
+                               fmt::format("the metadata has lost {0}: run `ottla topic undelete "
+                                           "{0}` to read the remote segments again",
+                                           topic));
         }
         services_.topic_creator.create(topic, "for tiered storage");
         co_return Status();
