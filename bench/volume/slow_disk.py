@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rows of the volume benchmark in which one of three volumes turns slow. Their producer is librdkafka, which follows
-the changes of leader."""
+"""The rows of the volume benchmark in which one of three volumes turns slow. Their producer is librdkafka, which
+follows the changes of leader."""
 
 import dataclasses
 import importlib
@@ -54,8 +54,8 @@ def turn_slow(stage: Stage, rate: int, record_bytes: int) -> Figures:
     with stage.running(GP3, nodes=3):
         servers = ",".join(node.address for node in stage.nodes)
         subprocess.run([stage.programs["ottla"], "topic", "create", "events", "--partitions", str(PARTITIONS),
-                        "--replication-factor", "3", "--config", "min.insync.replicas=2", "--bootstrap-server", servers],
-                       check=True, stdout=subprocess.DEVNULL)
+                        "--replication-factor", "3", "--config", "min.insync.replicas=2", "--bootstrap-server",
+                        servers], check=True, stdout=subprocess.DEVNULL)
         settings = {"bootstrap.servers": servers, "enable.idempotence": True, "linger.ms": 0, "log_level": 0}
         producer = PacedProducer(kafka.Producer(settings), rate, bytes(record_bytes))
         producer.run(stage.warmup + stage.seconds)
@@ -71,9 +71,9 @@ def turn_slow(stage: Stage, rate: int, record_bytes: int) -> Figures:
         in_sync = time.monotonic()
         producer.client.flush()
         longest = max(latency for due, latency in producer.latencies[:during] if due >= slowed)
+        outcome = {"longest ms": longest * 1e3, "failed": producer.failed, "seconds until in sync": in_sync - recovered}
         return (producer.percentiles("before", slowed - stage.seconds, slowed)
-                | producer.percentiles("slow", slowed + SETTLE_SECONDS, recovered - 1)
-                | {"longest ms": longest * 1e3, "failed": producer.failed, "seconds until in sync": in_sync - recovered})
+                | producer.percentiles("slow", slowed + SETTLE_SECONDS, recovered - 1) | outcome)
 
 
 def slow_disk(stage: Stage) -> Figures:
