@@ -103,6 +103,7 @@ std::optional<TextKind> text_kind_of(std::string_view path) {
     if (name.starts_with(".ottla-retired-")) return TextKind::retired_journal;
     if (name == storage::kMovedFile) return TextKind::moved;
     if (name == ".ottla-incarnation") return TextKind::incarnation;
+    if (name == ".ottla-cluster-id") return TextKind::cluster_id;
     if (name.ends_with("-offset-checkpoint")) return TextKind::offsets;
     return std::nullopt;
 }

@@ -46,6 +46,7 @@ enum class TextKind : uint8_t {
     retired_journal,
     incarnation,
     moved,
+    cluster_id,
 };
 std::optional<TextKind> text_kind_of(std::string_view path);
 /// The last name of the folder that the file lies in.

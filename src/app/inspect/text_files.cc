@@ -253,6 +253,7 @@ void print_checkpoint(Source& source, const InspectOptions& options, Report& rep
         case TextKind::meta_properties:
             print_properties(*text, "=", report);
             return judge(storage::parse_meta_properties(*text), report);
+        case TextKind::cluster_id: return print_properties("cluster.id=" + *text, "=", report);
         case TextKind::clean_shutdown: return print_clean_shutdown(*text, report);
         case TextKind::catalogue: return print_catalogue(*text, options, report);
         case TextKind::retired_journal: return print_retired(*text, report);
