@@ -448,6 +448,9 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
     LeaderEpochs& epochs = log.epochs.loading();
     const std::string epochs_path = log.state.path_of(kLeaderEpochFile);
     const auto text = co_await read_file(file_system, epochs_path, kMostEpochs);
+    // No local batch has the epochs of the remote records, so they cannot be rebuilt.
+    if (!text && text.error().code == ErrorCode::io_error && found.tiered_start)
+        co_return std::unexpected(text.error());
     if (found.epochs) {
         epochs.restore(*found.epochs);
         if (found.tiered_start && text) take_remote_epochs(epochs, text->text(), found.log_start);
