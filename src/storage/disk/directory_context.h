@@ -71,6 +71,9 @@ public:
     /// All bulk reads and writes are counted here, so that they are not taken for a slow disk.
     [[nodiscard]] DiskActivity& activity() { return activity_; }
 
+    /// What the replay of the last run's journals has written is synced.
+    [[nodiscard]] bool is_recovered() const { return is_recovered_; }
+    void note_recovered() { is_recovered_ = true; }
     /// Why it is offline.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     void fail_with(const Error& why);
@@ -104,6 +107,7 @@ private:
     std::optional<Error> error_;
     DamageCounts damage_counts_;
     DiskActivity activity_;
+    bool is_recovered_ = false;
     uint64_t syncs_started_ = 0;
     uint64_t syncs_ended_ = 0;
     Event sync_ended_;

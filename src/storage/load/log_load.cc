@@ -490,6 +490,8 @@ Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_conf
     if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);
+        if (loaded && !found.entry->grown.empty())
+            log.reader.damage().note_replayed_from(found.recovery_point);
         log.files.folder().expect_leftovers(!found.clean);
         const bool cleaned_before =
             log.state.config().compacts || log.state.cleaned_end() >= Offset{0};

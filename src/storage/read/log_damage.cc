@@ -206,7 +206,9 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     DamagedRange range{segment.source(), segment.log_path(), found.position,      next.position,
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
-    if (log_.has_unsynced_below(range.end) &&
+    const bool is_replay_unsynced =
+        replayed_from_ && !directory_.is_recovered() && found.floor >= *replayed_from_;
+    if ((is_replay_unsynced || log_.has_unsynced_below(range.end)) &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
         co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
     }

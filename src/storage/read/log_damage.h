@@ -66,6 +66,8 @@ public:
     Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const SealedSegment& segment, const Error& why);
+    /// The replay has written the records from `offset` on, and they are served before it has synced them.
+    void note_replayed_from(Offset offset) { replayed_from_ = offset; }
     /// The log ends at `end`: no range reaches further.
     void limit(Offset end);
     /// Other batches will lie in `segment` from `position` on.
@@ -78,6 +80,7 @@ private:
     DirectoryContext& directory_;
     const LogView& log_;
     std::vector<DamagedRange> ranges_;
+    std::optional<Offset> replayed_from_;
     /// What was said about files that cannot be read.
     std::set<std::string> unreadable_;
 };
