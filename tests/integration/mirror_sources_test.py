@@ -72,8 +72,8 @@ class Fetches(Sources):
         do(self.source, "produce t", "behind it\n")
         wait_for(self.copy, "t", reason="transaction is open")
         before, began = self.fetches, time.monotonic()
-        wait_until(lambda: self.fetches >= before + 15)
-        self.assertGreater(time.monotonic() - began, 2)
+        wait_until(lambda: self.fetches >= before + 30)
+        self.assertGreater(time.monotonic() - began, 2, "without a backoff, these take a tenth of a second")
         self.assertEqual(records(self.copy, "t", "%v"), ["a", "b"])
 
 

@@ -22,6 +22,7 @@ from tiered import (
     offset,
     points,
     produce,
+    restore,
     three_nodes,
     wait_until_remote,
 )
@@ -70,7 +71,7 @@ class Clocks(unittest.TestCase):
         produce(cluster, "orders", LINES)
         delete(cluster)
         self.make_active(cluster, wrong)
-        wait_until(lambda: points(right))
+        wait_until(lambda: restore(right, "--list", check=False).returncode == 0 and points(right))
         oldest = points(right)[0]["time"]
 
         clock.set(TWO_DAYS)
