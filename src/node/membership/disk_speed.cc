@@ -31,6 +31,7 @@ constexpr double kEasyRateIntervals = 4;
 constexpr double kSaturatedShare = 0.8;
 /// Every disk is taken to carry this much for each usual commit, or each millisecond if those are shorter.
 constexpr double kMinWorkBytes = 8 * 1024;
+constexpr int kSilenceDivisor = 4;
 constexpr Duration kMaxHold = 1024s;
 /// After so long without trouble, the next time is no relapse.
 constexpr Duration kRelapseTime = 30min;
@@ -71,7 +72,9 @@ void DiskSpeed::note_interval(storage::DiskActivity activity, Instant now, Durat
     max_easy_rate_ = std::max(max_easy_rate_, easy_rate_);
     if (is_long && mean >= kOwnDelayFactor * delay) return note_long_interval(activity, mean);
     if (activity.commits > 0) streak_ = {};
-    if (is_long) return;
+    // Silence after long commits is weak evidence, but a disk without writes has to recover some time.
+    const bool is_silent = activity.commits == 0 && streak_.busy_seconds > 0;
+    if (is_long || (is_silent && (time_ / kInterval) % kSilenceDivisor != 0)) return;
     if (activity.commits > 0 && !is_slow()) learn(activity, mean);
     note_calm_interval();
 }

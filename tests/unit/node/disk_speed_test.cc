@@ -99,6 +99,15 @@ TEST_F(DiskSpeedTest, RareCommitsAreEvidenceToo) {
     EXPECT_TRUE(speed_.is_slow());
 }
 
+TEST_F(DiskSpeedTest, ADiskWithoutWritesRecoversFourTimesLater) {
+    run_quietly(10s, 2ms);
+    run_quietly(2s, 200ms);
+    Duration silence{};
+    for (; speed_.is_slow(); silence += DiskSpeed::kInterval) speed_.note_interval({}, now_);
+    EXPECT_GE(silence, 30s);
+    EXPECT_LE(silence, 32s);
+}
+
 TEST_F(DiskSpeedTest, EachRelapseDoublesTheHoldTimeUntilALongCalm) {
     const auto hold_time = [this] {
         run_quietly(2s, 200ms);
