@@ -41,6 +41,10 @@ bool Ballot::is_over() const {
            (refusals + needed_ > votes_.size() || std::ranges::all_of(votes_, is_decided));
 }
 
+bool Ballot::has_refusal() const {
+    return std::ranges::any_of(votes_, [](const Vote& vote) { return vote.granted == false; });
+}
+
 std::vector<VoterKey> Ballot::silent() const {
     std::vector<VoterKey> keys;
     for (const Vote& vote : votes_) {

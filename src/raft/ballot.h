@@ -28,6 +28,7 @@ public:
     [[nodiscard]] bool is_won() const;
     /// Not won, and nobody is left who could change that soon.
     [[nodiscard]] bool is_over() const;
+    [[nodiscard]] bool has_refusal() const;
     /// Who has not answered.
     [[nodiscard]] std::vector<VoterKey> silent() const;
     [[nodiscard]] std::vector<VoterKey> granting() const;

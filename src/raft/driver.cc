@@ -215,15 +215,17 @@ void RaftDriver::resign() {
 }
 
 void RaftDriver::resign_if_stuck() {
-    const bool is_stuck =
-        busy_since_ != kNever && ports_.runtime.now() - busy_since_ > options_.timeouts.fetch;
-    if (!is_stuck || !raft_.is_leader() || raft_.voters().is_only(raft_.self().id)) return;
+    if (busy_since_ == kNever || !raft_.is_leader() || raft_.voters().is_only(raft_.self().id))
+        return;
+    const Instant now = ports_.runtime.now();
+    const Duration timeout =
+        raft_.is_replaceable(now) ? options_.timeouts.fetch : options_.timeouts.needed_disk();
+    if (now - busy_since_ <= timeout) return;
     if (options_.log != nullptr) {
         options_.log->write(LogLevel::error,
                             fmt::format("the disk of {} has not responded for {} ms: this node "
                                         "resigns as leader of the metadata quorum",
-                                        options_.directory,
-                                        options_.timeouts.fetch / std::chrono::milliseconds(1)));
+                                        options_.directory, timeout / std::chrono::milliseconds(1)));
     }
     resign();
     news_.notify_all();
@@ -248,6 +250,9 @@ Task<> RaftDriver::run() {
             continue;
         }
         busy_since_ = ports_.runtime.now();
+        const bool writes = output.quorum_state || output.truncate_to || !output.append.empty();
+        if (writes && !raft_.is_leader() && raft_.is_voter() && !std::exchange(is_keeping_alive_, true))
+            ports_.runtime.spawn(keep_following(gate_.enter()));
         auto performing = perform(std::move(output), promises);
         const Status done = co_await std::move(performing);
         busy_since_ = kNever;
@@ -263,6 +268,8 @@ Task<Status> RaftDriver::perform(RaftOutput output, uint64_t promises) {
         output.quorum_state->founded_at = stored_founded_at_ = founding_.founded_at();
         CO_TRY_STATUS(co_await log_->write_quorum_state(*output.quorum_state, kraft_version(),
                                                         raft_.voters()));
+        const Instant now = ports_.runtime.now();
+        raft_.quorum_state_stored(now - std::exchange(busy_since_, now));
     }
     promises_kept_ = promises;
     for (Outgoing& asked : output.send) ports_.runtime.spawn(send(std::move(asked)));

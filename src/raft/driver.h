@@ -154,7 +154,7 @@ public:
     /// From static voters to dynamic ones, when all of them have said that they know how (UpdateFeatures of
     /// kraft.version). Errors: invalid_update_version, and those of a proposal.
     Task<Status> raise_kraft_version(int16_t level);
-    /// When the loop began the writes that it waits for; kNever: it waits for none.
+    /// When the loop began the write that it waits for; kNever: it waits for none.
     [[nodiscard]] Instant busy_since() const { return busy_since_; }
     /// The appends since the last call.
     [[nodiscard]] storage::DiskActivity take_activity() { return std::exchange(activity_, {}); }
@@ -201,6 +201,8 @@ private:
 
     // driver_links.cc: the others.
     Task<> send(Outgoing asked);
+    /// The loop sends nothing while it waits for the disk, and a leader that needs this voter would resign.
+    Task<> keep_following(Gate::Pass inside);
     Task<Result<Reply>> exchange(VoterEndpoint to, Request request, Instant deadline);
     Task<Result<Reply>> serve(Request request);
     Task<Result<Reply>> serve_fetch(FetchRequest request);
@@ -245,6 +247,7 @@ private:
     /// Of Raft::promises(), those that are on the disk.
     uint64_t promises_kept_ = 0;
     Instant busy_since_ = kNever;
+    bool is_keeping_alive_ = false;
     storage::DiskActivity activity_;
     /// For the loop: the core may have something to do.
     Event wake_;

@@ -69,6 +69,27 @@ Task<> RaftDriver::send(Outgoing asked) {
     progress_.notify_all();
 }
 
+Task<> RaftDriver::keep_following(Gate::Pass inside) {
+    const QuorumTimeouts& timeouts = options_.timeouts;
+    const Duration interval = timeouts.fetch / 4;
+    Instant due;
+    while (inside && !stopped() && busy_since_ != kNever) {
+        const Instant now = ports_.runtime.now();
+        due = std::max(due, busy_since_ + interval);
+        if (now < due) {
+            (void)co_await with_deadline(ports_.runtime, progress_.wait(), due);
+            continue;
+        }
+        due = now + interval;
+        // A disk that hangs must not keep a leader that can commit nothing.
+        const auto fetch = raft_.keepalive_fetch();
+        if (!fetch || now - busy_since_ > timeouts.needed_disk()) continue;
+        auto exchanging = exchange(fetch->where, fetch->request, now + timeouts.request);
+        (void)co_await std::move(exchanging);
+    }
+    is_keeping_alive_ = false;
+}
+
 void RaftDriver::note_fetch_response(const FetchRequest& request, const FetchAnswer& response) {
     const bool logs_match =
         response.error == ErrorCode::none && !response.diverging && !response.snapshot;

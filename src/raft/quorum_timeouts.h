@@ -17,6 +17,9 @@ struct QuorumTimeouts {
     Duration election_backoff_max = std::chrono::seconds(1);
     Duration request = std::chrono::seconds(2);
     Duration retry_backoff = std::chrono::milliseconds(20);
+
+    /// How long the quorum waits for the disk of a voter that it cannot do without (docs/adr/0240).
+    [[nodiscard]] Duration needed_disk() const { return 10 * fetch; }
 };
 
 }  // namespace ottla::raft

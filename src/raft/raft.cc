@@ -167,6 +167,10 @@ void Raft::store(const QuorumState& state) {
     ++promises_;
 }
 
+void Raft::quorum_state_stored(Duration took) {
+    if (!is_leader()) deadline_ = deadline_ + took;
+}
+
 void Raft::tell_leadership() {
     // Who only asks for votes has lost sight of its leader and changes nothing yet.
     if (role_ == Role::prospective) return;

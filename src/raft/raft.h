@@ -154,6 +154,11 @@ public:
     void fetch_progressed(Instant at);
     /// Everything handed out in `append` up to `end` is durable.
     void persisted(Offset end);
+    /// The quorum state is durable. The time that this took does not count against an election or a leader.
+    void quorum_state_stored(Duration took);
+    /// A fetch of what is durable already, for a voter that waits for its disk. It tells the leader that this node still
+    /// follows. Its response is not reported back.
+    [[nodiscard]] std::optional<Outgoing> keepalive_fetch() const;
     /// A snapshot stands for everything before `id.end` now; the log may still begin earlier.
     void snapshot_taken(const SnapshotId& id);
     /// The log has nothing before `start` any more.
@@ -219,6 +224,8 @@ public:
     [[nodiscard]] Instant majority_heard(Instant now) const {
         return followers_.heard_majority(voters(), self_, now);
     }
+    /// Of a leader: the other voters that fetch are a majority, so a successor would not need this node's disk.
+    [[nodiscard]] bool is_replaceable(Instant now) const;
     /// Resigned, and somebody may still hear of it.
     [[nodiscard]] bool is_saying_goodbye() const {
         return role_ == Role::resigned && !untold_.empty();
@@ -380,6 +387,7 @@ private:
     /// Candidate or prospective.
     Ballot ballot_;
     bool election_is_recovery_ = false;
+    Instant candidate_since_;
     /// Leader.
     Followers followers_;
     Offset epoch_start_ = kNoOffset;

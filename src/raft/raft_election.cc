@@ -79,6 +79,13 @@ void Raft::time_is_up() {
             }
             break;
         case Role::candidate:
+            // While nobody has refused, a new epoch could win no more votes, and a voter that is still writing its
+            // vote would have to start over.
+            if (!ballot_.has_refusal() && now_ < candidate_since_ + timeouts_.needed_disk()) {
+                deadline_ = now_ + election_timeout();
+                break;
+            }
+            [[fallthrough]];
         case Role::prospective: lose_round(); break;
         case Role::follower:
             if (hears_leader_ || resets_ > 0) leader_timed_out();
@@ -123,6 +130,7 @@ void Raft::become_candidate() {
     become(Role::candidate, {epoch, kNoBroker, self_});
     open_ballot();
     ballot_.unreachable(silent_leader_);  // Nor does a split vote wait for it.
+    candidate_since_ = now_;
     deadline_ = now_ + election_timeout();
 }
 

@@ -236,6 +236,20 @@ void Raft::fetch_from_leader() {
     send(state_.leader, request);
 }
 
+std::optional<Outgoing> Raft::keepalive_fetch() const {
+    const auto leader = endpoint_of(state_.leader);
+    // While a snapshot is installed, the epochs of the durable log are not known.
+    if (role_ != Role::follower || !is_voter() || !leader || durable_end_ < log_start_.end)
+        return std::nullopt;
+    FetchRequest request;
+    request.epoch = state_.epoch;
+    request.replica = self_;
+    request.log = {std::max(epochs_.epoch_at(durable_end_ - 1), log_start_.epoch), durable_end_};
+    request.high_watermark = high_watermark_;
+    request.max_bytes = 1;
+    return Outgoing{state_.leader, *leader, 0, stamped(request)};
+}
+
 Status Raft::answered(Instant now, const Outgoing& asked, const Result<Reply>& reply) {
     pass(now);
     const Answer* const answer = reply ? &about(*reply) : nullptr;

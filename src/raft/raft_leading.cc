@@ -107,6 +107,15 @@ void Raft::check_majority() {
     resign(now_);
 }
 
+bool Raft::is_replaceable(Instant now) const {
+    const auto fetches = [&](const Voter& voter) {
+        const Follower* const follower = followers_.find(voter.key);
+        return follower != nullptr && !is_same_voter(voter.key, self_) &&
+               now < follower->last_fetch + timeouts_.fetch;
+    };
+    return std::ranges::count_if(voters().voters, fetches) > std::ssize(voters().voters) / 2;
+}
+
 /// Who does not fetch may not know who leads.
 void Raft::announce() {
     if (now_ < next_announcement_) return;

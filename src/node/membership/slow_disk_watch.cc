@@ -92,7 +92,7 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
     if (!disk.speed.is_slow()) resignations_ = 0;
     const Instant now = services_.ports.runtime.now();
     if (!disk.speed.is_slow() || !quorum_.is_active() || resignations_ == kMaxResignations ||
-        now < next_resignation_ || quorum_.raft().voters().is_only(services_.node.id))
+        now < next_resignation_ || !quorum_.raft().is_replaceable(now))
         return;
     // A broker's disk can be compared with the others': without a mark they are all slow.
     const bool is_compared = services_.node.is_broker && disk.id != Uuid();

@@ -204,6 +204,61 @@ TEST_F(DriverQuorum, FollowersThatReplayForLongKeepTheirLeader) {
     }
 }
 
+class SlowVoter : public DriverQuorum {
+protected:
+    /// Each write and each sync then takes longer than any timeout of the quorum.
+    void slow_down(size_t member, Duration by = 4s) {
+        bench_.disk().faults.slow_under = directory(member);
+        bench_.disk().faults.slow_by = by;
+    }
+    const Raft& raft(size_t member) { return members_[member].driver->raft(); }
+};
+
+TEST_F(SlowVoter, KeepsTheLeaderThatNeedsIt) {
+    const size_t first = leader();
+    const LeaderEpoch epoch = raft(first).epoch();
+    stop((first + 1) % kMembers);
+    slow_down((first + 2) % kMembers);
+    for (int i = 0; i < 3; ++i) EXPECT_TRUE(commit(first));
+    EXPECT_EQ(raft(first).epoch(), epoch);
+}
+
+TEST_F(SlowVoter, KeepsNoLeaderWithADiskThatHangs) {
+    const size_t first = leader();
+    stop((first + 1) % kMembers);
+    slow_down((first + 2) % kMembers, 1min);
+    EXPECT_TRUE(propose(first));
+    wait(25s);
+    EXPECT_FALSE(raft(first).is_leader());
+}
+
+TEST_F(SlowVoter, LeadsUntilTheOthersAreAMajority) {
+    const size_t first = leader();
+    stop((first + 1) % kMembers);
+    wait(3s);
+    slow_down(first);
+    EXPECT_TRUE(commit(first));
+    start((first + 1) % kMembers);
+    EXPECT_FALSE(commit(first));
+}
+
+TEST_F(SlowVoter, ElectsALeaderInOneEpoch) {
+    for (const size_t place : {1UZ, 2UZ}) {
+        const size_t first = leader();
+        wait(1s);
+        const LeaderEpoch epoch = raft(first).epoch();
+        slow_down((first + place) % kMembers, 2s);
+        stop(first);
+        wait(30s);
+        const size_t second = leader();
+        EXPECT_TRUE(commit(second));
+        EXPECT_EQ(raft(second).epoch().value(), epoch.value() + 1);
+        bench_.disk().faults.slow_under.clear();
+        start(first);
+        wait(10s);
+    }
+}
+
 TEST_F(DriverQuorum, AnotherOneLeadsWhenTheLeaderStopsAndItComesBackAsAFollower) {
     const size_t first = leader();
     ASSERT_TRUE(commit(first));
