@@ -14,6 +14,7 @@
 #include "controller/decision.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
+#include "metadata/isr_limits.h"
 #include "metadata/min_isr.h"
 
 namespace ottla::controller {
@@ -55,25 +56,22 @@ std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& br
     return wanted;
 }
 
-/// The same limits as in ReplicaSet::needs, by this controller's min.insync.replicas.
+/// By this controller's min.insync.replicas, which can differ from the leader's.
 bool needs_slow_replica(const ElectionView& view,
                         const metadata::Topic& topic,
                         const metadata::Partition& partition,
                         BrokerId stopping) {
-    const auto rack_of = [&view](BrokerId one) { return view.image.broker(one)->rack; };
-    std::set<std::optional<std::string>> racks;
-    int32_t staying = 0;
+    const auto rack_of = [&view](BrokerId one) {
+        return metadata::IsrLimits::rack_of(view.image.broker(one));
+    };
+    metadata::IsrLimits limits(static_cast<size_t>(
+        metadata::effective_min_isr(partition, configured_min_isr(view, topic))));
     for (const BrokerId one : partition.isr) {
-        if (one == stopping || !view.is_there(one)) continue;
-        racks.insert(rack_of(one));
-        ++staying;
+        if (one != stopping && view.is_there(one)) limits.add_member(rack_of(one));
     }
-    const int32_t min_isr = metadata::effective_min_isr(partition, configured_min_isr(view, topic));
     return std::ranges::any_of(partition.replicas, [&](BrokerId one) {
-        if (partition.in_isr(one) || !view.is_slow(partition, one) || !view.is_there(one))
-            return false;
-        return staying < std::max(min_isr, 2) ||
-               (racks.size() == 1 && !racks.contains(rack_of(one)));
+        return !partition.in_isr(one) && view.is_slow(partition, one) && view.is_there(one) &&
+               limits.needs(rack_of(one));
     });
 }
 

@@ -5,6 +5,7 @@
 #include <ranges>
 #include <set>
 
+#include "metadata/isr_limits.h"
 #include "ottla/check.h"
 
 namespace ottla::replication {
@@ -17,8 +18,11 @@ using namespace std::chrono_literals;
 constexpr Duration kAfterRefusal = 500ms;
 /// The high watermark waits no longer for a follower outside the ISR, which may have stopped getting ahead.
 constexpr Duration kNear = 1s;
-/// Whatever min.insync.replicas allows, a slow disk leaves no record on a single one.
-constexpr size_t kMinMembersBesideSlow = 2;
+
+/// One commit of a slow disk can take longer than kNear, and its replica is awaited only if the ISR needs it.
+Duration max_awaited_lag(bool has_slow_disk, Duration max_lag) {
+    return has_slow_disk ? max_lag : std::min(kNear, max_lag);
+}
 
 bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
@@ -166,7 +170,8 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
         follower.seen_end = log_end;
         follower.seen_at = now;
     }
-    follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_->max_lag));
+    follower.is_near =
+        has_caught_up(follower, now, max_awaited_lag(follower.has_slow_disk, terms_->max_lag));
     Effects effects = reconsider(now);
     effects.rereads = has_less;
     return effects;
@@ -176,7 +181,8 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     if (!leading_) return {};
     for (auto& [id, follower] : followers_) {
         if (follower.end >= log_end && counts(id)) follower.caught_up = now;
-        follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_->max_lag));
+        follower.is_near =
+            has_caught_up(follower, now, max_awaited_lag(follower.has_slow_disk, terms_->max_lag));
     }
     refused_at_.reset();
     const bool leaves = propose_leaving(log_end, now);
@@ -347,7 +353,7 @@ bool ReplicaSet::propose_without_slow(Instant now) {
     for (const auto& follower : followers_) {
         if (may_leave(members, follower)) std::erase(members, follower.first);
     }
-    CHECK(members.size() >= std::max(effective_min_in_sync(), kMinMembersBesideSlow) ||
+    CHECK(members.size() >= metadata::IsrLimits(effective_min_in_sync()).min_members() ||
               terms_->faults.planted("slow-disk-ignores-limits"),
           "a slow disk takes no ISR below its limits");
     propose(members);
@@ -416,18 +422,13 @@ bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {
 bool ReplicaSet::needs(const std::vector<BrokerId>& members, BrokerId replica) const {
     if (terms_->faults.planted("slow-disk-ignores-limits")) return false;
     if (terms_->faults.planted("slow-replica-stays-out") && !holds(members, replica)) return false;
-    const ActiveBroker* const own = find_active(replica);
-    const ActiveBroker* first = nullptr;
-    size_t others = 0;
-    bool has_two_racks = false;
+    metadata::IsrLimits limits(effective_min_in_sync());
     for (const BrokerId id : members) {
         const ActiveBroker* const other = id == replica ? nullptr : find_active(id);
-        if (other == nullptr) continue;
-        if (others++ == 0) first = other;
-        has_two_racks = has_two_racks || other->rack != first->rack;
+        if (other != nullptr) limits.add_member(other->rack);
     }
-    if (others < std::max(effective_min_in_sync(), kMinMembersBesideSlow)) return true;
-    return !has_two_racks && own != nullptr && own->rack != first->rack;
+    const ActiveBroker* const own = find_active(replica);
+    return own == nullptr ? limits.lacks_members() : limits.needs(own->rack);
 }
 
 bool ReplicaSet::has_caught_up(const Follower& follower, Instant now, Duration within) {

@@ -23,15 +23,17 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* kWrittenTopic = "written";
-/// An election and several slow commits.
-constexpr Duration kMaxWriteTime = 15s;
 constexpr Duration kMaxFastWriteTime = 35ms;
+/// On a slow disk, one after the other: a vote, the new leader, its first record, two changes of the ISR, and a record.
+constexpr int kMaxSlowOperations = 40;
 constexpr Duration kReturnTime = 60s;
 
 /// What the producers do, and what they have seen.
 struct Writes {
     size_t record_bytes = 100;
     Duration pause = 40ms;
+    /// An election and several slow commits.
+    Duration timeout = 15s;
     uint64_t count = 0;
     /// Of the writes that began after `timed_from`.
     Duration longest{};
@@ -59,7 +61,7 @@ private:
             std::vector<client::RecordToSend> records{
                 {.key = {}, .value = std::string(writes_.record_bytes, 'a')}};
             auto appending = producer_.append(kWrittenTopic, partition, std::move(records),
-                                              runtime_.now() + kMaxWriteTime);
+                                              runtime_.now() + writes_.timeout);
             const auto stored = co_await std::move(appending);
             if (!stored) {
                 world_.history.fail(fmt::format("partition {} takes no record: {} (invariant 16)",
@@ -108,11 +110,12 @@ public:
 
     ScenarioOutcome run() {
         constexpr std::array kStories = {
-            &SlowDiskRun::one_slows_down,     &SlowDiskRun::one_slows_down,
-            &SlowDiskRun::two_slow_down,      &SlowDiskRun::another_dies,
-            &SlowDiskRun::another_stops,      &SlowDiskRun::one_keeps_changing,
-            &SlowDiskRun::all_slow_down,      &SlowDiskRun::one_is_overloaded,
-            &SlowDiskRun::one_is_always_slow, &SlowDiskRun::controller_slows_down};
+            &SlowDiskRun::one_slows_down,       &SlowDiskRun::one_slows_down,
+            &SlowDiskRun::two_slow_down,        &SlowDiskRun::another_dies,
+            &SlowDiskRun::another_dies,         &SlowDiskRun::another_stops,
+            &SlowDiskRun::one_keeps_changing,   &SlowDiskRun::all_slow_down,
+            &SlowDiskRun::one_is_overloaded,    &SlowDiskRun::one_is_always_slow,
+            &SlowDiskRun::controller_slows_down};
         for (const auto& node : cluster_.nodes) node->machine.disk().faults = kCloudVolume;
         (this->*kStories.at(random_.below(kStories.size())))();
         for (const auto& node : cluster_.nodes) {
@@ -291,11 +294,15 @@ private:
     void another_dies() {
         start(Changes::any);
         const size_t first = random_.below(5);
-        slow_down(broker(first), draw_delay());
-        wait(std::chrono::milliseconds(random_.between(500, 6'000)));
+        // On combined nodes the quorum needs the slow voter too, whose vote can take longer than its timeouts.
+        const Duration delay = std::chrono::milliseconds(random_.between(60, 800));
+        const Duration pause = std::max<Duration>(10s, kMaxSlowOperations * delay);
+        writes_.timeout = pause + 5s;
+        slow_down(broker(first), delay);
+        wait(std::chrono::milliseconds(random_.between(500, 12'000)));
         if (min_isr_ == 3) return;
         broker(first + 1).process.kill();
-        wait(10s);
+        wait(pause + 5s);
         if (!all_partitions([](const auto& one) { return one.isr.size() >= 2; }))
             fail("a slow replica does not return when another has failed");
     }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "config/node_facts.h"
+#include "metadata/isr_limits.h"
 #include "metadata/slow_disks.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
@@ -55,7 +56,10 @@ Task<ReplicasOutside> ShardMonitor::replicas_outside() {
         const metadata::Partition* const state = image->partition(name.topic, name.partition);
         if (state != nullptr && state->has_replica(self) && !state->in_isr(self) &&
             std::ranges::count(state->adding_replicas, self) == 0) {
-            const bool is_spare = std::ssize(state->isr) >= std::max(partition.config().min_in_sync, 2);
+            metadata::IsrLimits limits(static_cast<size_t>(partition.config().min_in_sync));
+            for (const BrokerId member : state->isr)
+                limits.add_member(metadata::IsrLimits::rack_of(image->broker(member)));
+            const bool is_spare = !limits.needs(metadata::IsrLimits::rack_of(image->broker(self)));
             if (is_spare && slow.has_replica(*state, self) && partition.time_behind() <= max_lag) {
                 ++found.standing_by;
             } else {

@@ -3,12 +3,14 @@
 
 #include <gmock/gmock.h>
 
+#include "base/uuid.h"
 #include "controller/balancer/placement.h"
 #include "controller/balancer/stored_loads.h"
 #include "controller/configs.h"
 #include "controller/reassignments.h"
 #include "features/followers/move_throttle.h"
 #include "metadata/extensions.h"
+#include "metadata/slow_disks.h"
 #include "tests/unit/controller/controller_fixture.h"
 
 namespace ottla::balancer {
@@ -20,11 +22,11 @@ using Ids = std::vector<int32_t>;
 class BalancerTest : public controller::ControllerTest {
 protected:
     /// A broker for each letter, in that rack; '-' for none.
-    void start(std::string_view racks) {
+    void start(std::string_view racks, int16_t level = 1) {
         for (const char rack : racks) {
             const auto id = static_cast<int32_t>(epochs.size() + 1);
             auto request = registration(id, 1);
-            request.features.push_back({std::string(metadata::kOttlaVersion), 0, 1});
+            request.features.push_back({std::string(metadata::kOttlaVersion), 0, level});
             if (rack != '-') request.rack = std::string(1, rack);
             const auto decision =
                 controller.register_broker(request, controller::OldIncarnation::is_gone, end);
@@ -130,6 +132,23 @@ TEST_F(BalancerTest, TheSmallestIsrGoesFirstAndALostTargetIsReplaced) {
     EXPECT_NE(pass(901).at(0).to, moves[0].to);
     settle();
     for (const int32_t index : {0, 1}) EXPECT_EQ(partition("t", index).isr.size(), 3U);
+}
+
+TEST_F(BalancerTest, NothingMovesToABrokerWhileItsDiskIsSlow) {
+    start("----", metadata::kSlowDisksLevel);
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    protocol::ConfigRecord mark{static_cast<int8_t>(metadata::ResourceType::topic),
+                                std::string(metadata::kSlowDisksResource),
+                                to_string(controller.image().broker(BrokerId{4})->log_dirs.front()),
+                                fmt::format("4,{}", epochs[4])};
+    apply({mark});
+    ASSERT_TRUE(metadata::SlowDisks(controller.image()).has_any_of(BrokerId{4}));
+    fence(2);
+    EXPECT_EQ(settle(), 0U);
+    mark.value.reset();
+    apply({mark});
+    EXPECT_EQ(settle(), 1U);
+    EXPECT_EQ(replicas(0), (Ids{1, 4, 3}));
 }
 
 TEST_F(BalancerTest, NothingIsRepairedIntoAnotherRackOrWithHalfOfTheBrokersDown) {

@@ -394,6 +394,20 @@ TEST_F(ReplicaSetTest, ASlowFollowerCountsUntilTheMetadataHasDroppedIt) {
     EXPECT_EQ(proposed(), (Ids{kSelf, kTwo, kThree})) << "the other follower is stopping";
 }
 
+TEST_F(ReplicaSetTest, ANeededSlowFollowerIsAwaitedHoweverLongItsCommitsTake) {
+    slow = metadata::SlowDisks({{kThree, Uuid(), true}});
+    active.erase(kTwo);
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf}), 10, 10);
+    (void)fetch(kThree, 5);
+    (void)append(20);
+    now = now + 3s;
+    (void)fetch(kThree, 10);
+    EXPECT_FALSE(append(30).high_watermark);
+    now = now + 3s;
+    (void)fetch(kThree, 20);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kThree}));
+}
+
 TEST_F(ReplicaSetTest, SlowFollowersStayForMinIsrTwoCopiesAndTwoRacks) {
     int32_t epoch = 0;
     const auto shrunk = [&] {
