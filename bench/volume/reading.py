@@ -32,7 +32,7 @@ def produce_and_lock(stage: Stage, locked: page_cache.LockedSegments, seconds: i
         running = stage.start(f"{PRODUCERS} --warmup 0 --seconds {seconds} {options}")
         while running.poll() is None:
             with contextlib.suppress(subprocess.TimeoutExpired):
-                running.wait(10)
+                running.wait(2)
             locked.update()
         stage.finish(running)
 

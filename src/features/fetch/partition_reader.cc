@@ -22,6 +22,11 @@ storage::ReadUse use_of(const FetchCaller& caller) {
     return caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch;
 }
 
+bool is_mapped(const Chain& records) {
+    const BlockHome* const home = records.pieces().front().block()->home();
+    return home != nullptr && home->file_origin() != nullptr;
+}
+
 replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& position) {
     return {.from = position.from,
             .max_bytes = position.max_bytes,
@@ -81,6 +86,9 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
     size_t total = 0;
     size_t misfits = 0;
     size_t wasted_reads_left = kMaxWastedReads;
+    // A prefetch of records that can be mapped is wasted, and costs as much as their read. So the prefetches start
+    // only after a partition whose records were copied.
+    bool expects_mapped = caller.is_plaintext;
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
     for (const auto& [key, position] : wanted) {
         replication::Partition* partition = partitions_.find(key);
@@ -92,10 +100,12 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
         const bool is_cold = partition->log().is_cold(position.from);
         const bool is_skipped = misfits == kMaxMisfits || (is_cold && wasted_reads_left == 0);
         const size_t left = is_skipped ? 0 : max_bytes - std::min(total, max_bytes);
-        if (left != 0 && is_cold) prefetch(caller, std::span(wanted).subspan(results.size()), left);
+        if (left != 0 && is_cold && !expects_mapped)
+            prefetch(caller, std::span(wanted).subspan(results.size()), left);
         auto reading = read_one(*partition, caller, position, left, total == 0 && may_exceed);
         replication::FetchAnswer result = co_await std::move(reading);
         total += result.records.size();
+        if (is_cold && !result.records.empty()) expects_mapped = is_mapped(result.records);
         const bool did_not_fit = left != 0 && result.has_more && result.records.empty();
         if (did_not_fit && left < position.max_bytes) {
             ++misfits;
