@@ -69,6 +69,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The p99 of disk syncs is {{ $value | humanizeDuration }} on {{ $labels.instance }}: its disk is slow or busy"
+      - alert: OttlaRequestsAreSlow
+        expr: >
+          histogram_quantile(0.99, sum by (job, instance, api, le) (
+          rate(ottla_request_duration_seconds_bucket{side="clients",api=~"Produce|OffsetCommit|EndTxn|Metadata"}[5m]))) > 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The p99 of {{ $labels.api }} requests is {{ $value | humanizeDuration }} on {{ $labels.instance }}"
       - alert: OttlaDiskIsSlow
         expr: ottla_log_directory_slow == 1
         for: 1m
@@ -148,7 +156,10 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: OttlaGroupFallsBehind
-        expr: ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"} > 600 and deriv(ottla_group_lag_seconds[10m]) > 0
+        # It lasts through a move of the group's coordinator, when no node or a new one reports the lag.
+        expr: >
+          max by (job, group, topic) (last_over_time(ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[90s])) > 600
+          and max by (job, group, topic) (deriv(ottla_group_lag_seconds[10m])) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:

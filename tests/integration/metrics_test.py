@@ -7,13 +7,15 @@ server/topic_stats and io/process_usage.
 import contextlib
 import json
 import os
+import re
 import time
 import unittest
 import urllib.request
 
 from harness import Broker, cli, free_port, run
+from local_cluster import LocalCluster, wait_until
 from messages import Connection
-from wire import batch
+from wire import Wire, batch
 
 
 class Observed(Broker):
@@ -130,6 +132,28 @@ class ServerLog(unittest.TestCase):
             cli(broker, "topic", "create", "t")
             broker.stop()
         self.assertEqual([line.split()[2] for line in broker.lines], ["starting", "node", "shutdown"])
+
+
+def write_aged(node, seconds):
+    with contextlib.closing(Wire(node.port)) as wire:
+        return wire.produce(f"t{node.number}", batch([b"x"], timestamp=int((time.time() - seconds) * 1000)))[0]
+
+
+class GroupLag(unittest.TestCase):
+    def test_its_age_is_known_at_the_first_scrape_of_a_coordinator(self):
+        with LocalCluster() as cluster:
+            for leader, node in enumerate(cluster.nodes, 1):
+                with contextlib.closing(Connection(node.port)) as connection:
+                    connection.succeed("CreateTopics", 7, {"topics": [{
+                        "name": f"t{leader}", "num_partitions": -1, "replication_factor": -1,
+                        "assignments": [{"partition_index": 0, "broker_ids": [leader]}]}]})
+                wait_until(lambda node=node: write_aged(node, 9000) == 0)
+                self.assertEqual([write_aged(node, 800), write_aged(node, 0)], [0, 0])
+                cli(cluster, "consume", f"t{leader}", "--group", "g", "--from-beginning", "--max-messages", "1")
+            pages = [urllib.request.urlopen(f"http://127.0.0.1:{node.admin}/metrics", timeout=60).read().decode()
+                     for node in cluster.nodes]
+            ages = re.findall(r"(?m)^ottla_group_lag_seconds\{.*\} (.*)", "".join(pages))
+            self.assertEqual([800 <= float(age) < 2000 for age in ages], [True] * 3, ages)
 
 
 if __name__ == "__main__":

@@ -106,6 +106,9 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+  # Installs recording rules with the names of Kafka's metrics. They cover every Ottla node that Prometheus scrapes, so one
+  # release is enough.
+  kafkaNames: false
 
 # A node sizes its threads and buffers by its limits.
 resources:

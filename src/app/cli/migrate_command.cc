@@ -149,6 +149,12 @@ private:
         }
         add_if_any(State::warning, "brokers", fenced, "brokers are down, and were not examined",
                    "start them, or remove them with `ottla broker unregister`");
+        if (cluster.ottla_node_id < 0) {
+            add(State::warning, "monitoring",
+                "Ottla has no JMX, so alerts on Kafka's metrics go silent for a replaced node",
+                "scrape /metrics on admin.listener, and load docs/monitoring/kafka-names.yaml into "
+                "Prometheus");
+        }
         co_return Status();
     }
 

@@ -71,6 +71,12 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
         gauge("ottla_under_min_isr_partitions",
               "Partitions that this node leads whose ISR is below min.insync.replicas.",
               view.under_min_isr);
+        gauge("ottla_at_min_isr_partitions",
+              "Partitions that this node leads whose ISR is exactly min.insync.replicas.",
+              view.at_min_isr);
+        gauge("ottla_non_preferred_leaders",
+              "Partitions that this node leads although it is not their preferred leader.",
+              view.non_preferred_leaders);
         for (const auto& [log_dir, bytes] : view.bytes) {
             out.gauge("ottla_log_directory_used_bytes",
                       "Size of the partitions in a log directory, in bytes.",

@@ -14,6 +14,12 @@ void EndHistory::see(Instant now, Offset end, Offset needed) {
     if (samples_.size() > kMost) thin_out(now);
 }
 
+void EndHistory::add_older(Instant written, Offset offset) {
+    if (!predates(offset)) return;
+    samples_.insert(samples_.begin(), {std::min(written, samples_.front().at), offset});
+    if (samples_.size() > kMost) thin_out(samples_.back().at);
+}
+
 /// Without the sample whose neighbours are nearest to each other, as seen from now.
 void EndHistory::thin_out(Instant now) {
     size_t least = 1;

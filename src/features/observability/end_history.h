@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // EndHistory: where a partition ended when somebody looked, so that an offset can be turned into the time since
-// when it waits to be read, without a look into the log. Exact to the interval in which it lies, and not older than
-// the first look. It keeps few samples, the older the wider apart. pure
+// when it waits to be read, without a look into the log. Exact to the interval in which it lies. What is older than
+// the first look needs one record's timestamp. It keeps few samples, the older the wider apart. pure
 #pragma once
 
 #include <vector>
@@ -16,6 +16,12 @@ public:
 
     /// The partition ends at `end` now. `needed`: the smallest offset that somebody may still ask about.
     void see(Instant now, Offset end, Offset needed);
+    /// The record at `offset` is older than every sample, so `age` gives only a lower bound for it.
+    [[nodiscard]] bool predates(Offset offset) const {
+        return !samples_.empty() && offset < samples_.front().end;
+    }
+    /// The record at `offset` was written at `written`. This is ignored unless it `predates` the samples.
+    void add_older(Instant written, Offset offset);
     /// How long the record at `offset` has been there; zero for one that is still to come.
     [[nodiscard]] Duration age(Instant now, Offset offset) const;
     [[nodiscard]] size_t size() const { return samples_.size(); }

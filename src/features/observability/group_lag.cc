@@ -2,16 +2,76 @@
 #include "features/observability/group_lag.h"
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
+#include "ottla/fan_out.h"
+#include "records/batch.h"
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::admin {
 
+namespace {
+
+/// For one scrape. Each read may take a megabyte from a disk or the remote store.
+constexpr size_t kMaxTimestampReads = 100;
+constexpr size_t kConcurrentTimestampReads = 4;
+constexpr Duration kMaxTimestampWait = std::chrono::seconds(1);
+/// An older timestamp is taken for something else than a time, such as seconds instead of milliseconds.
+constexpr std::chrono::milliseconds kMaxRecordAge = std::chrono::years(20);
+
+}  // namespace
+
 GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
     : runtime_(services.ports.runtime),
       metadata_(services.metadata),
-      end_offsets_(monitor.frontend(), server::EndOffsets::From::any_replica) {}
+      end_offsets_(monitor.frontend(), server::EndOffsets::From::any_replica),
+      client_(services),
+      read_(runtime_),
+      reads_(runtime_) {}
+
+Task<> GroupLag::close() {
+    is_closing_ = true;
+    co_await client_.close();
+    co_await reads_.close();
+    co_await end_offsets_.close();
+}
+
+Task<> GroupLag::date_records(std::vector<UndatedRecord> records) {
+    if (records.empty() || is_closing_ || std::exchange(is_reading_, true)) co_return;
+    const size_t count = std::min(records.size(), kMaxTimestampReads);
+    std::ranges::partial_sort(records, records.begin() + static_cast<std::ptrdiff_t>(count),
+                              std::greater(), &UndatedRecord::lag);
+    records.resize(count);
+    runtime_.spawn(read_timestamps(std::move(records), reads_.enter()));
+    if (is_reading_)
+        (void)co_await with_deadline(runtime_, read_.wait(), runtime_.now() + kMaxTimestampWait);
+}
+
+Task<> GroupLag::read_timestamps(std::vector<UndatedRecord> records, Gate::Pass /*pass*/) {
+    auto read = [&](size_t i) { return read_timestamp(records[i]); };
+    (void)co_await fan_out(runtime_, records.size(), kConcurrentTimestampReads, read);
+    is_reading_ = false;
+    read_.notify_all();
+}
+
+/// A read that fails is repeated by the next scrape.
+Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
+    if (is_closing_) co_return fail(ErrorCode::cancelled);
+    auto fetching = client_.fetch(record.key.topic_id, {{record.key.index, record.offset}});
+    const auto fetched = co_await std::move(fetching);
+    const auto history = histories_.find(record.key);
+    if (!fetched || fetched->empty() || history == histories_.end()) co_return Status();
+    BatchCursor cursor(fetched->front().records.span());
+    if (cursor.next() != BatchStep::batch) co_return Status();
+    const int64_t now_ms = runtime_.wall_time().value();
+    const int64_t written_ms = cursor.batch().max_timestamp().value();
+    const bool is_time = written_ms > now_ms - kMaxRecordAge.count() && written_ms < now_ms;
+    const std::chrono::milliseconds age(is_time ? now_ms - written_ms : 0);
+    history->second.add_older(Instant{runtime_.now().since_start - age}, record.offset);
+    co_return Status();
+}
 
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
                              broker::QueueBacklogs queues) {
@@ -40,11 +100,16 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
         co_await runtime_.yield();
         at = histories_.upper_bound(key);
     }
+    std::vector<UndatedRecord> undated;
     for (const auto& [key, range] : ends) {
         if (slices.is_over()) co_await runtime_.yield();
         // Not an earlier time: another scrape may have added a sample meanwhile.
-        histories_[key].see(runtime_.now(), range.end, std::max(smallest.at(key), range.start));
+        const Offset oldest = std::max(smallest.at(key), range.start);
+        EndHistory& history = histories_[key];
+        history.see(runtime_.now(), range.end, oldest);
+        if (history.predates(oldest)) undated.push_back({range.end - oldest, key, oldest});
     }
+    co_await date_records(std::move(undated));
 
     Lags lags;
     for (size_t i = 0; i < positions.size(); ++i) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // GroupLag: how far the groups that this node coordinates are behind, in records and in seconds. Where the
 // partitions end is known here for those that have a replica on this node; the leaders of the others are asked, and
-// what does not answer soon is left out of this look. Belongs to shard 0. Close it before it dies (simulation
-// excepted).
+// what does not answer soon is left out of this look. After a restart or a move of the coordinator, the age of the
+// oldest unread record comes from its timestamp, for the partitions with the most lag first.
+// Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
 
 #include <map>
@@ -13,6 +14,7 @@
 #include "features/observability/shard_view.h"
 #include "server/end_offsets.h"
 #include "shard/services.h"
+#include "shard/topic_client.h"
 
 namespace ottla::admin {
 
@@ -32,15 +34,31 @@ public:
 
     /// The records of `queues` that are not due are no lag.
     Task<Lags> measure(std::vector<broker::GroupPosition> positions, broker::QueueBacklogs queues);
-    Task<> close() { return end_offsets_.close(); }
+    Task<> close();
 
 private:
     using Keys = std::vector<broker::PartitionKey>;
+    /// A record that predates the history of its partition.
+    struct UndatedRecord {
+        int64_t lag = 0;
+        broker::PartitionKey key;
+        Offset offset;
+    };
+
+    /// Returns after a second at the latest, and the reads continue.
+    Task<> date_records(std::vector<UndatedRecord> records);
+    Task<> read_timestamps(std::vector<UndatedRecord> records, Gate::Pass pass);
+    Task<Status> read_timestamp(UndatedRecord record);
 
     Runtime& runtime_;
     const broker::MetadataView& metadata_;
     server::EndOffsets end_offsets_;
     std::map<broker::PartitionKey, EndHistory> histories_;
+    broker::TopicClient client_;
+    bool is_reading_ = false;
+    bool is_closing_ = false;
+    Event read_;
+    Gate reads_;
 };
 
 }  // namespace ottla::admin

@@ -26,7 +26,9 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
     ++view.leaders;
     const replication::Leadership& now = partition.leadership();
     view.under_min_isr += replicas.has_enough_in_sync() ? 0 : 1;
+    view.at_min_isr += now.in_sync_replicas.size() == replicas.effective_min_in_sync() ? 1 : 0;
     if (now.replicas.size() < 2) return;
+    view.non_preferred_leaders += now.replicas.front() == now.leader ? 0 : 1;
     for (const auto& follower : replicas.observe()) {
         const Offset known = std::max(follower.end, log.log_start());
         int64_t& worst = view.lag[follower.id];

@@ -21,6 +21,9 @@ struct ShardView {
     int64_t followers = 0;
     /// Of those led here: too few in sync for acks=all.
     int64_t under_min_isr = 0;
+    int64_t at_min_isr = 0;
+    /// Of those led here: the first replica is another broker.
+    int64_t non_preferred_leaders = 0;
     /// By follower: records that it lacks, in the worst of the partitions led here.
     std::map<BrokerId, int64_t> lag;
     /// By log directory.

@@ -112,6 +112,12 @@ class Rendering(unittest.TestCase):
         self.assertIn(spec["endpoints"][0]["port"], [port["name"] for port in service["spec"]["ports"]])
         self.assertEqual(service["metadata"]["labels"][spec["jobLabel"]], "ottla")
 
+    def test_the_recording_rules_are_installed_on_request(self):
+        self.assertNotIn(b"PrometheusRule", helm("template", "ottla", CHART).stdout)
+        text = helm("template", "ottla", CHART, values={"serviceMonitor": {"kafkaNames": True}}).stdout.decode()
+        source = pathlib.Path(CHART, "files/kafka-names.yaml").read_text(encoding="utf-8")
+        self.assertEqual(re.findall("record: (.*)", text), re.findall("record: (.*)", source))
+
     def test_the_versions_are_the_programs(self):
         version = run(OTTLA, "version").stdout.decode().split()[1]
         chart = run("helm", "show", "chart", CHART).stdout.decode()

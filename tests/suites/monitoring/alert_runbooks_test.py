@@ -211,19 +211,19 @@ class Runbooks(unittest.TestCase):
         for _ in range(20):
             self.assertEqual(write(node, "t"), 0)
         recording = self.watch(node)
-        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
+        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow", "OttlaRequestsAreSlow")
         calls = "pwrite64,pwritev,pwritev2,fdatasync"
         slow = subprocess.Popen(["strace", "-f", "-p", str(node.process.pid), "-o", "/dev/null", "-e", f"trace={calls}",
-                                 "-e", f"inject={calls}:delay_enter=300ms"], stderr=subprocess.PIPE)
+                                 "-e", f"inject={calls}:delay_enter=1100ms"], stderr=subprocess.PIPE)
         self.addCleanup(slow.kill)
         self.assertIn(b"attached", slow.stderr.readline())
         recording.repeat(lambda: write(node, "t"))
-        recording.expect("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
+        recording.expect("OttlaSyncsAreSlow", "OttlaDiskIsSlow", "OttlaRequestsAreSlow")
         slow.terminate()
         slow.communicate()
         wait_until(lambda: total(node, "ottla_log_directory_slow") == 0)
         recording.record(16)
-        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow")
+        recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow", "OttlaRequestsAreSlow")
 
     def test_a_corrupt_replica_is_repaired(self):
         cluster = self.enterContext(LocalCluster())
@@ -373,7 +373,7 @@ class Runbooks(unittest.TestCase):
         recording.repeat(lambda: time.sleep(0.01))
         recording.expect("OttlaGroupFallsBehind")
         cli(node, *consume)
-        recording.record(2)
+        recording.record(3)
         recording.expect_quiet("OttlaGroupFallsBehind")
         recording.verify()
 

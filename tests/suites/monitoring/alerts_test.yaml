@@ -46,8 +46,22 @@ tests:
       - eval_time: 30m
         alertname: OttlaGroupFallsBehind
         exp_alerts:
-          - exp_labels: {job: ottla, instance: a, group: stuck, topic: t, severity: ticket}
+          - exp_labels: {job: ottla, group: stuck, topic: t, severity: ticket}
             exp_annotations: {summary: "Group stuck is 30m 0s behind in t, and its lag is growing"}
+
+  - name: a group that is behind stays so when its coordinator moves
+    interval: 1m
+    input_series:
+      - series: 'ottla_group_lag_seconds{job="ottla", instance="a", group="stuck", topic="t"}'
+        values: "0+60x29 stale"
+      - series: 'ottla_group_lag_seconds{job="ottla", instance="b", group="stuck", topic="t"}'
+        values: "_x31 1860+60x10"
+    alert_rule_test:
+      - eval_time: 32m
+        alertname: OttlaGroupFallsBehind
+        exp_alerts:
+          - exp_labels: {job: ottla, group: stuck, topic: t, severity: ticket}
+            exp_annotations: {summary: "Group stuck is 32m 0s behind in t, and its lag is growing"}
 
   - name: a disk that fills up is told a day before, and at a tenth
     interval: 5m

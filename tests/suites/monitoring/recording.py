@@ -31,8 +31,10 @@ def total(node, prefix):
 
 
 class Recording:
-    def __init__(self, *nodes):
+    def __init__(self, *nodes, rule_files=(RULES,)):
         self.nodes = nodes
+        self.rule_files = rule_files
+        self.series = []
         self.minutes = []
         self.expectations = []
 
@@ -62,8 +64,11 @@ class Recording:
     def expect_quiet(self, *alerts):
         self.expect(*alerts, firing=False)
 
+    def expect_series(self, *names):
+        self.series += [(len(self.minutes) - 1, name) for name in names]
+
     def verify(self):
-        rules = RULES.read_text(encoding="utf-8")
+        rules = "".join(file.read_text(encoding="utf-8") for file in self.rule_files)
         assert all(f"alert: {alert}\n" in rules for _, alert, _ in self.expectations), "an alert does not exist"
         used = {series for minute in self.minutes for series in minute if series.partition("{")[0] in rules}
         inputs = [{"series": series, "values": " ".join(f"{minute[series]:f}" if series in minute else "stale"
@@ -71,8 +76,10 @@ class Recording:
         checks = [{"expr": f'count(count(ALERTS{{alertname="{alert}",alertstate="firing"}})) or vector(0)',
                    "eval_time": f"{minute}m", "exp_samples": [{"labels": "{}", "value": int(firing)}]}
                   for minute, alert, firing in self.expectations]
+        checks += [{"expr": f"absent({name})", "eval_time": f"{minute}m", "exp_samples": []}
+                   for minute, name in self.series]
         with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
-            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "1m",
+            json.dump({"rule_files": list(map(str, self.rule_files)), "evaluation_interval": "1m",
                        "tests": [{"interval": "1m", "input_series": inputs, "promql_expr_test": checks}]}, file)
             file.flush()
             done = run("promtool", "test", "rules", file.name, check=False)

@@ -26,6 +26,19 @@ TEST(EndHistory, WhatWasThereBeforeTheFirstLookIsAsOldAsThat) {
     EXPECT_EQ(history.age(at(8s), Offset{10}), 3s);
 }
 
+TEST(EndHistory, OneTimestampDatesWhatWasThereBeforeTheFirstLook) {
+    EndHistory history;
+    history.see(at(5s), Offset{110}, Offset{10});
+    EXPECT_TRUE(history.predates(Offset{10}));
+    history.add_older(at(-795s), Offset{10});
+    history.see(at(12s), Offset{110}, Offset{10});
+    EXPECT_FALSE(history.predates(Offset{10}));
+    EXPECT_EQ(history.age(at(12s), Offset{10}), 807s);
+    EXPECT_EQ(history.age(at(12s), Offset{60}), 407s);
+    history.add_older(at(12s), Offset{0});
+    EXPECT_EQ(history.age(at(12s), Offset{0}), 807s) << "no younger than the records after it";
+}
+
 TEST(EndHistory, ALogThatWasCutBeginsAnew) {
     EndHistory history;
     history.see(at(0s), Offset{100}, Offset{50});
