@@ -4,4 +4,5 @@ ottla_module(mirroring PROTOCOL COLD
     UNIT copy/copier.cc copy/fetcher.cc mirroring.cc
     UNIT sync/group_sync.cc sync/plan.cc sync/switchover.cc sync/syncer.cc sync/topic_sync.cc
     UNIT findings/findings.cc findings/view.cc sync/schema_import.cc
-    UNIT commands/commands.cc commands/report.cc commands/setup.cc)
+    UNIT commands/commands.cc commands/report.cc commands/setup.cc commands/source_check.cc
+        commands/wanted_definition.cc)

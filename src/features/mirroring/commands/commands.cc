@@ -12,6 +12,7 @@
 #include "client/retry.h"
 #include "config/node_facts.h"
 #include "features/mirroring/commands/setup.h"
+#include "features/mirroring/commands/wanted_definition.h"
 #include "ottla/log.h"
 #include "ottla/workers.h"
 #include "web/forwarded_calls.h"

@@ -2,21 +2,14 @@
 // Setup: one run of `create` or `alter`. It tries the definition on the source, stores it, and creates
 // or adopts the topics.
 //
-// Invariants: nothing is changed before the address, the login and the permissions have worked. A
-// stored login is never sent to another address than the stored one.
+// Invariant: nothing is changed before the address, the login and the permissions have worked.
 #pragma once
 
 #include <vector>
 
-#include "features/mirroring/commands/report.h"
+#include "features/mirroring/commands/source_check.h"
 
 namespace ottla::mirroring {
-
-/// The definition that a command asks for. `fresh_id` is for a new mirror.
-Result<Definition> wanted_definition(const MetadataImage& image,
-                                     const Settings& configured,
-                                     const client::MirrorCommand& command,
-                                     const Uuid& fresh_id);
 
 class Setup {
 public:
@@ -33,12 +26,6 @@ private:
     Task<Status> check_in_time();
     Task<Status> end_at_deadline(Background& background);
     Task<Status> check_source();
-    [[nodiscard]] Status check_other_cluster() const;
-    Task<Status> check_topics();
-    Task<Status> check_fetches();
-    Task<Status> check_groups();
-    Task<Status> check_acls();
-    Task<Status> check_schemas();
     Task<Status> choose_adopted();
     Task<Status> read_adopted_settings();
     /// Before anything is changed.
@@ -54,15 +41,11 @@ private:
     const Instant deadline_;
     Definition mirror_;
     Report& report_;
-    Source source_;
-    TopicSync topics_;
-    SchemaImport schemas_;
-    SourceMetadata cluster_;
+    SourceCheck check_;
     std::vector<NewTopic> fresh_;
     std::vector<NewTopic> adopted_;
     /// The settings that an adopted topic is going to copy, by its name.
     std::map<std::string, ConfigValues> copied_settings_;
-    SyncState state_;
     Event checked_;
 };
 
