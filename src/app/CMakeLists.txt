@@ -32,7 +32,7 @@ ottla_module(app_commands PROTOCOL COLD
         cli/quota_words.cc cli/repeated_notices.cc cli/requests.cc cli/retention_change.cc cli/storage_command.cc
         cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topic_replicate.cc cli/topics.cc cli/txn_command.cc
         cli/user_command.cc
-    UNIT cli/mirror_command.cc daemon/mirror_sources.cc
+    UNIT cli/mirror_command.cc daemon/mirror_registry.cc daemon/mirror_sources.cc
     UNIT cli/balancer_commands.cc cli/client_command.cc cli/redrive.cc cli/topic_trash.cc
     UNIT cli/apply_schemas.cc cli/record_schemas.cc cli/registry_connection.cc cli/schema_command.cc cli/schema_file.cc
     UNIT kafka_tools/client_properties.cc kafka_tools/group_tables.cc kafka_tools/internal_topic_choice.cc

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// An HTTP request to an OAuth issuer, for its keys or for a token (ExternalAuth::fetch).
+// An HTTP request to an OAuth issuer, for its keys or for a token, or to a mirror's source registry
+// (ExternalAuth::fetch).
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace ottla {
 
@@ -24,6 +26,13 @@ struct WebRequest {
     std::string trusted;
     std::string client_certificates;
     std::string client_key;
+    /// Whole lines without their ends. With any, no redirect is followed, because they may be secrets.
+    std::vector<std::string> headers;
+    /// HOST:PORT of an HTTP proxy, instead of the rules of the process.
+    std::string proxy;
+    bool checks_host = true;
+    bool allows_tls_1_2 = true;
+    bool allows_tls_1_3 = true;
 };
 
 }  // namespace ottla

@@ -7,7 +7,6 @@
 #include "base/tls_profile.h"
 #include "client/retry.h"
 #include "protocol/describe_cluster.h"
-#include "security/bearer_login.h"
 #include "security/msk_iam.h"
 
 namespace ottla::client {
@@ -20,6 +19,7 @@ using TextMap = std::map<std::string, std::string>;
 struct MemberWriter {
     void operator()(const char* name, const std::string& value) { out.key(name).text(value); }
     void operator()(const char* name, bool value) { out.key(name).flag(value); }
+    void operator()(const char* name, Duration value) { out.key(name).number(value / 1ms); }
     void operator()(const char* name, const std::vector<std::string>& values) {
         out.key(name).list(values);
     }
@@ -39,6 +39,10 @@ struct MemberReader {
     void operator()(const char* name, bool& value) const {
         if (const Json* const found = in.find(name)) value = found->is_true();
     }
+    void operator()(const char* name, Duration& value) const {
+        if (const auto found = in.integer(name))
+            value = std::clamp<int64_t>(*found, 0, 1h / 1ms) * 1ms;
+    }
     void operator()(const char* name, std::vector<std::string>& values) const {
         if (const Json* const found = in.find(name))
             std::ranges::transform(found->items(), std::back_inserter(values), &Json::value);
@@ -52,6 +56,7 @@ struct MemberReader {
 };
 
 void visit_command(auto& member, auto& command) {
+    member("timeout_ms", command.timeout);
     member("verb", command.verb);
     member("name", command.name);
     member("source", command.source);
@@ -71,9 +76,16 @@ void visit_login(auto& member, auto& login) {
     member("user", login.connection.sasl.user);
     member("password", login.connection.sasl.password);
     member("is_token", login.connection.sasl.by_token);
-    member("registry_user", login.registry_user);
-    member("registry_token", login.registry_token);
-    member("registry_url", login.registry_url);
+    member("request_timeout_ms", login.request_timeout);
+    member("setup_timeout_ms", login.setup_timeout);
+    member("registry_user", login.registry.user);
+    member("registry_token", login.registry.token);
+    member("registry_url", login.registry.url);
+    member("registry_expiry_buffer_ms", login.registry.expiry_buffer);
+    member("registry_headers", login.registry.headers);
+    member("registry_proxy", login.registry.proxy);
+    member("registry_timeout_ms", login.registry.timeout);
+    member("registry_refusal", login.registry.refusal);
 }
 
 void visit_tls(auto& member, auto& tls) {
@@ -107,6 +119,40 @@ void visit_aws(auto& member, auto& aws) {
     member("aws_region", aws.region);
 }
 
+bool names_file(const security::BearerLogin& bearer) {
+    const security::UrlScheme scheme = security::scheme_of(bearer.url);
+    const bool is_web = scheme == security::UrlScheme::http || scheme == security::UrlScheme::https;
+    const auto is_file = [](const auto& option) { return option.first.ends_with(".location"); };
+    return (!is_web && !bearer.url.empty()) || std::ranges::any_of(bearer.tls_options, is_file);
+}
+
+/// Whether it has only ASCII letters, digits and `others`.
+bool consists_of(std::string_view text, std::string_view others) {
+    return std::ranges::all_of(text, [others](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               others.contains(c);
+    });
+}
+
+/// No part may begin another line of a request, or name a file.
+Status check_registry_login(const RegistryLogin& login) {
+    if (std::ranges::any_of(login.token, [](char c) { return c <= ' ' || c > '~'; }))
+        return fail(ErrorCode::invalid_config, "bearer.auth.token is not a token");
+    for (const auto& [name, value] : login.headers) {
+        if (name.empty() || !consists_of(name, "-_.") ||
+            std::ranges::any_of(value, [](char c) { return c < ' ' || c > '~'; }))
+            return fail(ErrorCode::invalid_config,
+                        "request.header.*, bearer.auth.logical.cluster or "
+                        "bearer.auth.identity.pool.id is not valid in an HTTP header");
+    }
+    if (!consists_of(login.proxy, "-_.:[]"))
+        return fail(ErrorCode::invalid_config, "proxy.host must be a host name or an address");
+    if (login.oauth && (login.oauth->url.empty() || names_file(*login.oauth)))
+        return fail(ErrorCode::invalid_config,
+                    "bearer.auth.issuer.endpoint.url must be an http or https URL");
+    return {};
+}
+
 Status check_by_value(const security::SaslIdentity& sasl) {
     constexpr std::string_view kMechanisms[] = {
         "", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", security::kMskIam};
@@ -114,13 +160,7 @@ Status check_by_value(const security::SaslIdentity& sasl) {
         return fail(
             ErrorCode::invalid_config,
             "a mirror logs in with PLAIN, SCRAM, OAUTHBEARER, AWS_MSK_IAM or a client certificate");
-    if (!sasl.bearer) return {};
-    const security::UrlScheme scheme = security::scheme_of(sasl.bearer->url);
-    const bool is_web = scheme == security::UrlScheme::http || scheme == security::UrlScheme::https;
-    const auto is_file = [](const auto& option) { return option.first.ends_with(".location"); };
-    if ((is_web || sasl.bearer->url.empty()) &&
-        std::ranges::none_of(sasl.bearer->tls_options, is_file))
-        return {};
+    if (!sasl.bearer || !names_file(*sasl.bearer)) return {};
     return fail(ErrorCode::invalid_config,
                 "the OAUTHBEARER login of a mirror cannot name a file: use an http or https token "
                 "endpoint, and ssl.truststore.certificates");
@@ -149,13 +189,19 @@ Task<Result<Json>> send_command(Client& client, const MirrorCommand& command) {
 
 Result<std::string> MirrorLogin::encode() const {
     TRY_STATUS(check_by_value(connection.sasl));
+    TRY_STATUS(check_registry_login(registry));
     MemberWriter writer;
     writer.out.open('{');
     visit_login(writer, *this);
     if (connection.tls) visit_tls(writer, *connection.tls);
-    if (registry_tls) {
+    if (registry.tls) {
         writer.out.key("registry_tls").open('{');
-        visit_tls(writer, *registry_tls);
+        visit_tls(writer, *registry.tls);
+        writer.out.close('}');
+    }
+    if (registry.oauth) {
+        writer.out.key("registry_oauth").open('{');
+        visit_bearer(writer, *registry.oauth);
         writer.out.close('}');
     }
     if (connection.sasl.bearer) visit_bearer(writer, *connection.sasl.bearer);
@@ -182,10 +228,14 @@ Result<MirrorLogin> MirrorLogin::decode(std::string_view text) {
         const auto tls = std::make_shared<TlsProfile>();
         const MemberReader inner{*own};
         visit_tls(inner, *tls);
-        login.registry_tls = tls;
+        login.registry.tls = tls;
     }
-    if (std::ranges::any_of(login.registry_token, [](char c) { return c <= ' ' || c > '~'; }))
-        return fail(ErrorCode::invalid_config, "bearer.auth.token is not a token");
+    if (const Json* const own = json.find("registry_oauth")) {
+        login.registry.oauth = std::make_shared<security::BearerLogin>();
+        const MemberReader inner{*own};
+        visit_bearer(inner, *login.registry.oauth);
+    }
+    TRY_STATUS(check_registry_login(login.registry));
     const bool is_iam = login.connection.sasl.mechanism == security::kMskIam;
     if (is_iam || login.connection.sasl.mechanism == "OAUTHBEARER") {
         login.connection.sasl.bearer = std::make_shared<security::BearerLogin>();
@@ -198,8 +248,9 @@ Result<MirrorLogin> MirrorLogin::decode(std::string_view text) {
 }
 
 bool MirrorLogin::has_secret() const {
-    return !connection.sasl.mechanism.empty() || !registry_user.empty() ||
-           !registry_token.empty() || (registry_tls && !registry_tls->key.empty()) ||
+    return !connection.sasl.mechanism.empty() || !registry.user.empty() ||
+           !registry.token.empty() || registry.oauth || !registry.headers.empty() ||
+           (registry.tls && !registry.tls->key.empty()) ||
            (connection.tls && !connection.tls->key.empty());
 }
 
@@ -210,7 +261,7 @@ bool MirrorLogin::uses_own_identity() const {
 
 std::string MirrorCommand::encode() const {
     MemberWriter writer;
-    writer.out.open('{').key("timeout_ms").number(timeout / 1ms);
+    writer.out.open('{');
     visit_command(writer, *this);
     return writer.out.close('}').take();
 }
@@ -223,8 +274,6 @@ Result<MirrorCommand> MirrorCommand::decode(std::string_view text) {
     const MemberReader reader{json};
     MirrorCommand command;
     visit_command(reader, command);
-    if (const auto timeout = json.integer("timeout_ms"))
-        command.timeout = std::clamp<int64_t>(*timeout, 0, 1h / 1ms) * 1ms;
     return command;
 }
 

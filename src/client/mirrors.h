@@ -5,11 +5,13 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "base/json.h"
 #include "client/client.h"
+#include "security/bearer_login.h"
 
 namespace ottla::client {
 
@@ -18,17 +20,36 @@ inline constexpr std::string_view kDescribeMirrors = "DescribeMirrors";
 /// For all other verbs. It needs Alter on the cluster.
 inline constexpr std::string_view kAlterMirrors = "AlterMirrors";
 
+/// How a mirror reaches the schema registry of its source.
+struct RegistryLogin {
+    /// The registry that the client file names.
+    std::string url;
+    /// USER:PASSWORD.
+    std::string user;
+    /// A bearer token instead.
+    std::string token;
+    /// The issuer of such tokens, or null.
+    std::shared_ptr<security::BearerLogin> oauth;
+    /// A token is renewed at least so long before it expires.
+    Duration expiry_buffer = std::chrono::minutes(5);
+    /// For every request, by name.
+    std::map<std::string, std::string> headers;
+    /// HOST:PORT.
+    std::string proxy;
+    /// Null: that of the connection.
+    TlsProfilePtr tls;
+    Duration timeout = std::chrono::seconds(20);
+    /// Why the client file cannot be obeyed. That is an error only for a mirror that uses the registry.
+    std::string refusal;
+};
+
 /// How a mirror connects, by value. None of it makes a broker read a file, unless it `uses_own_identity`.
 struct MirrorLogin {
     ConnectionOptions connection;
-    /// USER:PASSWORD for schema.registry.url.
-    std::string registry_user;
-    /// A bearer token instead.
-    std::string registry_token;
-    /// The registry that the client file names.
-    std::string registry_url;
-    /// Null: that of the connection.
-    TlsProfilePtr registry_tls;
+    RegistryLogin registry;
+    /// The client file's request.timeout.ms and socket.connection.setup.timeout.ms, or zero.
+    Duration request_timeout{};
+    Duration setup_timeout{};
 
     [[nodiscard]] Result<std::string> encode() const;
     /// Errors never quote the text.

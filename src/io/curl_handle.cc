@@ -126,7 +126,11 @@ void CurlHandle::set_proxy(const WebAddress& address, const WebDefaults& default
 }
 
 void CurlHandle::set_tls(const WebRequest& request) {
-    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+    const long oldest = request.allows_tls_1_2 ? CURL_SSLVERSION_TLSv1_2 : CURL_SSLVERSION_TLSv1_3;
+    const long newest =
+        request.allows_tls_1_3 ? CURL_SSLVERSION_MAX_NONE : CURL_SSLVERSION_MAX_TLSv1_2;
+    set(CURLOPT_SSLVERSION, oldest | newest);
+    if (!request.checks_host) set(CURLOPT_SSL_VERIFYHOST, 0L);
     if (!request.trusted.empty()) {
         set_pem(CURLOPT_CAINFO_BLOB, request.trusted);
         set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));

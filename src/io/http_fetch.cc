@@ -87,12 +87,15 @@ Result<std::string> http_fetch(WebRequest request,
             if (!request.form->body.empty())
                 handle.set(CURLOPT_POSTFIELDS, request.form->body.c_str());
         }
-        handle.set_proxy(address, defaults);
+        for (const std::string& line : request.headers) handle.add_header(line);
+        const std::string proxy = "http://" + request.proxy;
+        handle.set_proxy(address,
+                         request.proxy.empty() ? defaults : WebDefaults{proxy, proxy, {}, {}});
         if (address.is_https) handle.set_tls(request);
         TRY(Response response,
             fetch_once(*curl, handle, deadline - std::chrono::steady_clock::now(), is_abandoned));
         if (response.status == 200) return std::move(response.body);
-        if (response.location.empty() || request.form) {
+        if (response.location.empty() || request.form || !request.headers.empty()) {
             const std::string delay = response.retry_after > 0
                                           ? fmt::format("{}{}", kRetryAfter, response.retry_after)
                                           : "";

@@ -86,10 +86,10 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
         TRY(command.source, read_mirror_address(command.source));
     }
     if (!file) return {};
-    TRY(const KeyValues properties, read_checked_properties(file, {}, kAdminCommand));
+    TRY(const KeyValues properties, read_checked_properties(file, {}, kMirrorSource));
     TRY(command.login, read_mirror_login(*file, properties, true));
     if (const std::string servers = trimmed_property(properties, "bootstrap.servers");
-        command.verb == "create" && command.source.empty() && !servers.empty()) {
+        command.source.empty() && !servers.empty()) {
         TRY(command.source, read_mirror_address(servers));
     }
     return {};

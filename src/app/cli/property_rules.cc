@@ -18,7 +18,8 @@ namespace {
 
 constexpr PropertyUser kConsumers = kKafkaConsumer | kShareConsumer;
 constexpr PropertyUser kProducers = kConsoleProducer | kPerfProducer;
-constexpr PropertyUser kRegistryUsers = kAdminCommand | kOttlaConsume | kOttlaProduce;
+constexpr PropertyUser kRegistryUsers =
+    kAdminCommand | kOttlaConsume | kOttlaProduce | kMirrorSource;
 constexpr PropertyUser kEveryone = ~0U;
 
 constexpr std::string_view kAnyText;
@@ -78,7 +79,7 @@ constexpr Rule kClientRules[] = {
     {"partitioner.class", "DefaultPartitioner, RoundRobinPartitioner, UniformStickyPartitioner",
      kProducers, 0, kOttlaProduce, "DefaultPartitioner"},
     {"partitioner.ignore.keys", kBoolean, kProducers, 0, kOttlaProduce, "false"},
-    {"request.timeout.ms", kNumber, kProducers},
+    {"request.timeout.ms", kNumber, kProducers | kMirrorSource},
     {"retries", kNumber, kProducers, kOttlaProduce},
     {"retry.backoff.ms", kNumber, kProducers},
     {"transaction.timeout.ms", kNumber, kProducers},
@@ -249,6 +250,7 @@ Result<std::string> check_property(PropertyUser user,
     std::span<const Rule> other = property_rules::kFormatRules;
     const bool is_format = user == kMessageReader || user == kMessageFormatter;
     if (is_format) std::swap(own, other);
+    if (user == kMirrorSource && is_of_registry_client(key)) return "";
     if (const auto rule = std::ranges::find(own, key, &Rule::key); rule != own.end())
         return property_rules::apply_rule(*rule, user, java_trim(value));
     if (std::ranges::count(property_rules::kWithoutEffect, key) > 0) return "";
@@ -270,7 +272,23 @@ Result<std::string> check_property(PropertyUser user,
     return property_rules::bad_property(std::move(why));
 }
 
+bool is_of_registry_client(std::string_view key) {
+    constexpr std::string_view kPrefix = "schema.registry.";
+    // The last three have no effect on a mirror, which repeats its requests in every interval.
+    constexpr std::string_view kKeys[] = {"http.connect.timeout.ms",
+                                          "http.read.timeout.ms",
+                                          "proxy.host",
+                                          "proxy.port",
+                                          "max.retries",
+                                          "retries.max.wait.ms",
+                                          "retries.wait.ms"};
+    if (key.starts_with(kPrefix)) key.remove_prefix(kPrefix.size());
+    return key.starts_with("basic.auth.") || key.starts_with("bearer.auth.") ||
+           key.starts_with("request.header.") || std::ranges::count(kKeys, key) > 0;
+}
+
 bool is_obeyed(PropertyUser user, std::string_view client_key) {
+    if (user == kMirrorSource && is_of_registry_client(client_key)) return true;
     return std::ranges::any_of(property_rules::kClientRules, [&](const auto& rule) {
         return rule.key == client_key && (rule.obey & user) != 0;
     });

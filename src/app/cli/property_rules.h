@@ -22,6 +22,8 @@ inline constexpr PropertyUser kConsoleProducer = 32U;
 inline constexpr PropertyUser kPerfProducer = 64U;
 inline constexpr PropertyUser kMessageReader = 128U;
 inline constexpr PropertyUser kMessageFormatter = 256U;
+/// The client file of a mirror's source.
+inline constexpr PropertyUser kMirrorSource = 512U;
 
 /// invalid_argument if `user` refuses it; otherwise a warning, or nothing. An unknown key is refused,
 /// except in a file if it resembles no known one that `all` lacks: applications keep their own settings there too.
@@ -32,6 +34,8 @@ Result<std::string> check_property(PropertyUser user,
                                    const KeyValues& all = {});
 
 bool is_obeyed(PropertyUser user, std::string_view client_key);
+/// Whether it says how Confluent's serializers reach their registry, with or without the prefix schema.registry.
+bool is_of_registry_client(std::string_view key);
 
 /// These read properties that have passed the check.
 bool is_true(const KeyValues& properties, std::string_view key);

@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <map>
 
@@ -12,6 +10,7 @@
 #include "app/cli/client_file.h"
 #include "app/common/environment.h"
 #include "app/common/text_file.h"
+#include "app/daemon/mirror_registry.h"
 #include "base/java_text.h"
 #include "base/mirror_settings.h"
 #include "client/mirrors.h"
@@ -44,89 +43,6 @@ Result<std::map<std::string, KeyValues>> properties_by_mirror(const KeyValues& e
         mirrors[name].emplace_back(rest.substr(name.size() + 1), value);
     }
     return mirrors;
-}
-
-/// The properties of Confluent's serializers, without the prefix that some of them may lack.
-KeyValues properties_of_registry(const KeyValues& properties) {
-    constexpr std::string_view kPrefix = "schema.registry.";
-    KeyValues own;
-    for (const auto& [key, value] : properties) {
-        if (key.starts_with("basic.auth.") || key.starts_with("bearer.auth."))
-            own.emplace_back(key, value);
-        if (key.starts_with(kPrefix)) own.emplace_back(key.substr(kPrefix.size()), value);
-    }
-    return own;
-}
-
-/// Replaces the percent escapes of a URL.
-std::string unescaped(std::string_view text) {
-    std::string plain;
-    for (size_t at = 0; at < text.size(); ++at) {
-        const std::string_view digits = text.substr(at + 1, 2);
-        uint8_t byte = 0;
-        const bool is_escape =
-            text[at] == '%' && digits.size() == 2 &&
-            std::from_chars(digits.begin(), digits.end(), byte, 16).ptr == digits.end();
-        plain += is_escape ? static_cast<char>(byte) : text[at];
-        if (is_escape) at += 2;
-    }
-    return plain;
-}
-
-/// Without a login in them, which goes to `user`.
-std::string registry_urls(const KeyValues& own, std::string& user) {
-    std::string urls;
-    for (std::string url : split_list(trimmed_property(own, "url"))) {
-        const size_t scheme = url.find("://");
-        const size_t at = url.rfind('@');
-        if (scheme != std::string::npos && at != std::string::npos && at > scheme) {
-            const std::string written = url.substr(scheme + 3, at - scheme - 3);
-            user = unescaped(written);
-            url.erase(scheme + 3, at - scheme - 2);
-        }
-        urls += (urls.empty() ? "" : ",") + url;
-    }
-    return urls;
-}
-
-Status read_registry_login(const std::string& origin,
-                           const KeyValues& properties,
-                           client::MirrorLogin& login) {
-    KeyValues own = properties_of_registry(properties);
-    std::string in_url;
-    login.registry_url = registry_urls(own, in_url);
-    login.registry_token = trimmed_property(own, "bearer.auth.token");
-    login.registry_user = trimmed_property(own, "basic.auth.user.info");
-    const std::string source = ascii_upper(trimmed_property(own, "basic.auth.credentials.source"));
-    const security::SaslIdentity& sasl = login.connection.sasl;
-    if (source == "SASL_INHERIT") {
-        if (sasl.password.empty())
-            return bad_mirror_source(origin, "SASL_INHERIT needs a PLAIN or SCRAM login");
-        login.registry_user = sasl.user + ':' + sasl.password;
-    } else if (!source.empty() && source != "URL" && source != "USER_INFO") {
-        return bad_mirror_source(
-            origin, "basic.auth.credentials.source must be URL, USER_INFO or SASL_INHERIT");
-    } else if (!in_url.empty() && (source == "URL" || login.registry_user.empty())) {
-        login.registry_user = in_url;
-    }
-    for (const auto& [key, value] : own) {
-        const bool is_static =
-            key == "bearer.auth.token" || (key == "bearer.auth.credentials.source" &&
-                                           ascii_upper(java_trim(value)) == "STATIC_TOKEN");
-        if (!login.registry_url.empty() && !is_static && !value.empty() &&
-            (key.starts_with("bearer.auth.") || key.starts_with("proxy.")))
-            return bad_mirror_source(
-                origin, fmt::format("a mirror does not support {} for the registry: use "
-                                    "basic.auth.user.info or bearer.auth.token",
-                                    key));
-    }
-    if (std::ranges::none_of(own, [](const auto& one) { return one.first.starts_with("ssl."); }))
-        return {};
-    std::erase_if(own, [](const auto& one) { return !one.first.starts_with("ssl."); });
-    own.emplace_back("security.protocol", "SSL");
-    TRY(const client::ConnectionOptions secured, connection_options(origin, std::move(own)));
-    login.registry_tls = secured.tls;
-    return {};
 }
 
 bool uses_iam(const KeyValues& properties) {
@@ -178,7 +94,7 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
     const std::string origin = mirror_setting::name(name, "*");
     for (const auto& [key, value] : properties) {
         const auto warning =
-            check_property(kAdminCommand, key, value, key.starts_with("schema.registry."));
+            check_property(kMirrorSource, key, value, key.starts_with("schema.registry."));
         if (!warning)
             return bad_mirror_source(
                 origin, warning.error().detail + "; only a client's properties belong here");
@@ -199,11 +115,15 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
                                  Settings::Source::file);
     };
     TRY_STATUS(set(mirror_setting::kAddress, *address));
-    std::string user;
-    TRY_STATUS(
-        set(mirror_setting::kRegistryUrl, registry_urls(properties_of_registry(properties), user)));
+    TRY_STATUS(set(mirror_setting::kRegistryUrl, read_registry_urls(properties)));
     const Result<std::string> login = read_mirror_login(origin, properties, false);
-    if (login) return set(mirror_setting::kLogin, *login);
+    if (login) {
+        TRY(const client::MirrorLogin read, client::MirrorLogin::decode(*login));
+        if (!read.registry.refusal.empty())
+            into.warnings.push_back(origin +
+                                    ": no schemas can be imported: " + read.registry.refusal);
+        return set(mirror_setting::kLogin, *login);
+    }
     const std::string& why = login.error().detail;
     return why.starts_with(origin) ? fail(ErrorCode::invalid_config, why)
                                    : bad_mirror_source(origin, why);
@@ -234,7 +154,12 @@ Result<std::string> read_mirror_login(const std::string& origin,
     }
     if (trimmed_property(properties, "client.id").empty())
         login.connection.client_id = "ottla-mirror";
-    TRY_STATUS(read_registry_login(origin, properties, login));
+    const auto timeout = [&properties](std::string_view key) {
+        return std::chrono::milliseconds(number_property(properties, key, 0));
+    };
+    login.request_timeout = timeout("request.timeout.ms");
+    login.setup_timeout = timeout("socket.connection.setup.timeout.ms");
+    login.registry = read_registry_login(origin, properties, login.connection.sasl);
     return login.encode();
 }
 

@@ -117,8 +117,10 @@ Status Source::configure(const broker::Services& services, const Definition& def
                                 "or name the keys with awsProfileName or awsRoleAccessKeyId",
                                 definition.name));
     login_.connection.sasl.external = services.node.external_auth;
-    login_.connection.setup = {10s, 2min};
-    login_.connection.stall_timeout = 15s;
+    // Shorter timeouts would end a fetch that is still waiting for records.
+    login_.connection.setup = {std::max<Duration>(login_.setup_timeout, 10s),
+                               std::max<Duration>(login_.setup_timeout, 2min)};
+    login_.connection.stall_timeout = std::max<Duration>(login_.request_timeout, 15s);
     login_.connection.cluster_id = definition.text(key::kSourceClusterId);
     client_.emplace(services.ports, std::move(bootstrap), login_.connection);
     return {};

@@ -27,20 +27,22 @@ def unsigned_token():
 
 
 class Provider(http.server.BaseHTTPRequestHandler):
-    """A token endpoint, and a registry with one schema that throttles its first request. Both need BASIC."""
+    """A token endpoint, and a registry with one schema that throttles its first request. Both need BASIC or a token."""
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
-        self.respond(200, {"access_token": unsigned_token()})
+        token = unsigned_token()
+        self.server.logins.add(f"Bearer {token}")
+        self.respond(200, {"access_token": token})
 
     def do_GET(self):
-        if self.headers["Authorization"] == BASIC:
+        if self.headers["Authorization"] in self.server.logins:
             self.server.reads.append(time.monotonic())
         status = 429 if len(self.server.reads) == 1 else 200
         self.respond(status, [{"subject": "s", "version": 1, "id": 7, "schema": avro()}])
 
     def respond(self, status, body):
-        is_known = self.headers["Authorization"] == BASIC
+        is_known = self.headers["Authorization"] in self.server.logins
         self.send_response(status if is_known else 401)
         if is_known and status == 429:
             self.send_header("Retry-After", "3")
@@ -71,7 +73,7 @@ class Logins(unittest.TestCase):
         do(self.source, "produce t", "a\n")
         self.copy = self.enterContext(with_listeners(Broker()))
         self.provider = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider))
-        self.provider.reads = []
+        self.provider.reads, self.provider.logins = [], {BASIC}
         self.url = f"http://127.0.0.1:{self.provider.server_port}"
         threading.Thread(target=self.provider.serve_forever, daemon=True).start()
         self.addCleanup(self.provider.shutdown)
@@ -103,6 +105,11 @@ class Logins(unittest.TestCase):
 
     def test_oauthbearer(self):
         self.check_login(self.sasl, self.bearer("wrong"), "401", self.bearer(SECRET))
+
+    def test_the_registry_inherits_the_oauth_login(self):
+        lines = f"schema.registry.url={self.url}", "bearer.auth.credentials.source=SASL_OAUTHBEARER_INHERIT"
+        create(self.copy, self.sasl, f"--source-config {self.file(*self.bearer(SECRET), *lines)}")
+        wait_until(lambda: self.copy.registry("GET /subjects") == ["s"])
 
     def test_a_registry_with_a_login_that_throttles(self):
         options = f"--set schema.registry.url={self.url}"

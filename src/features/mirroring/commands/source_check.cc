@@ -60,6 +60,7 @@ Task<> SourceCheck::close() {
 SyncState SourceCheck::state() const {
     SyncState state;
     state.settings = topics_.differences();
+    state.named_registry = source_.login().registry.url;
     state.source_acls = acls_;
     return state;
 }

@@ -37,12 +37,23 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
     if (reopens(command)) values.erase(key::kFinished);
     if (names_setting(command, key::kRegistryUrl) || command.adopts)
         values.erase(key::kSchemasFinal);
-    // The option wins over the client file.
-    if (!command.login.empty() && !names_setting(command, key::kRegistryUrl)) {
-        TRY(const client::MirrorLogin login, client::MirrorLogin::decode(command.login));
-        if (!login.registry_url.empty()) values[key::kRegistryUrl] = login.registry_url;
-    }
     return {};
+}
+
+/// Whether the mirror can import from the registry that its client file names. If not, that is a
+/// finding, because the same file serves applications, and clusters without a registry.
+bool can_import(const MetadataImage& image, const client::MirrorCommand& command) {
+    const std::string importer = metadata::mirror_of_schemas(image);
+    if (!metadata::has_schema_registry(image) || (!importer.empty() && importer != command.name) ||
+        MirroredTopic(image, metadata::kSchemasTopic).mirror == command.name)
+        return false;
+    // An import keeps the registry read-only until a promotion, so one has to follow.
+    const MirrorEntry entry(image, command.name);
+    const std::vector<metadata::TopicPtr> topics = entry.topics();
+    return reopens(command) || (topics.empty() && !entry.definition().contains(key::kFinished)) ||
+           std::ranges::any_of(topics, [&image](const metadata::TopicPtr& topic) {
+               return MirroredTopic(image, topic->name).is_read_only();
+           });
 }
 
 /// For a mirror that is to use the address and login of the brokers' configuration.
@@ -98,6 +109,12 @@ Result<Definition> wanted_definition(const MetadataImage& image,
     }
     ConfigValues values = before.values;
     TRY_STATUS(apply_changes(command, values));
+    // The option wins over the client file.
+    if (!command.login.empty() && !names_setting(command, key::kRegistryUrl)) {
+        TRY(const client::MirrorLogin given, client::MirrorLogin::decode(command.login));
+        if (!given.registry.url.empty() && can_import(image, command))
+            values[key::kRegistryUrl] = given.registry.url;
+    }
     const bool names_configured = command.login.empty() && !command.source.empty() &&
                                   command.source == configured.find(mirror_setting::name(
                                                         command.name, mirror_setting::kAddress));

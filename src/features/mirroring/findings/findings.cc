@@ -39,8 +39,7 @@ public:
         for (const LocalAcl& acl : view_.acls) check_acl(acl);
         for (const Difference& one : sync_.settings)
             found_.push_back({Severity::note, "setting", one.text, one.cure});
-        for (const Difference& one : sync_.schemas)
-            found_.push_back({Severity::note, "schema", one.text, one.cure});
+        check_schemas();
         check_unknown();
         std::array<Findings, kSeverityNames.size()> by_severity;
         for (Finding& one : found_)
@@ -381,6 +380,28 @@ private:
                         : "if it was revoked there, run `ottla acl remove` here"});
     }
 
+    void check_schemas() {
+        const bool is_switched = copied_.empty() && !view_.topics.empty();
+        for (const Difference& one : sync_.schemas)
+            found_.push_back({one.is_loss && !is_switched ? Severity::loss : Severity::note,
+                              "schema", one.text, one.cure});
+        const auto is_schemas = [](const auto& one) { return one.name == metadata::kSchemasTopic; };
+        if (sync_.named_registry.empty() || view_.imports_schemas || is_switched ||
+            std::ranges::any_of(view_.topics, is_schemas) ||
+            std::ranges::any_of(view_.planned, is_schemas))
+            return;
+        found_.push_back(
+            {Severity::note, "schema",
+             fmt::format("the schemas of the client file's registry {} are not imported{}",
+                         printable(sync_.named_registry, 200),
+                         view_.has_registry ? "" : ", because this cluster has no registry"),
+             fmt::format("{}, and run `ottla mirror alter {} --source-config FILE`. If they are "
+                         "not needed, first remove schema.registry.url from the file",
+                         view_.has_registry ? "let no other mirror copy schemas"
+                                            : "set schema.registry.listener",
+                         view_.name)});
+    }
+
     void add_unknown(const char* kind,
                      std::string_view what,
                      std::optional<Instant> since,
@@ -389,9 +410,16 @@ private:
         constexpr Duration kMaxAge = 90s;
         if (!is_for(Purpose::fail_over) && (!since || view_.now - *since < kMaxAge)) return;
         const int64_t age_ms = since ? (view_.now - *since) / 1ms : -1;
-        const std::string when =
-            since ? "since " + format_date_time(WallTime{view_.wall_time.value() - age_ms})
-                  : "since before this broker took over the mirror";
+        const auto date_of = [this](Instant at) {
+            return format_date_time(WallTime{view_.wall_time.value() - ((view_.now - at) / 1ms)});
+        };
+        std::string when = "while the broker that reads the source does not respond";
+        if (since) {
+            when = "since " + date_of(*since);
+        } else if (sync_.began_at) {
+            when = fmt::format("since before {}, when this broker took over the mirror",
+                               date_of(*sync_.began_at));
+        }
         found_.push_back({.kind = kind,
                           .text = fmt::format("{} are unknown {}: {}", what, when, consequence),
                           .age_ms = age_ms});

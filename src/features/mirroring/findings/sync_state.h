@@ -68,6 +68,8 @@ struct SourceShape {
 struct Difference {
     std::string text;
     std::string cure{};
+    /// Records cannot be read without what is missing.
+    bool is_loss = false;
 };
 
 struct SyncState {
@@ -75,6 +77,10 @@ struct SyncState {
     std::map<std::string, Problem> problems;
     std::vector<Difference> settings;
     std::vector<Difference> schemas;
+    /// The registry that the mirror's client file names, if any.
+    std::string named_registry;
+    /// When this broker took over the mirror.
+    std::optional<Instant> began_at;
     /// When the source's topics were last listed, and those of them that the mirror has, by local id.
     std::optional<Instant> topics_read_at;
     std::map<Uuid, SourceShape> source_topics;

@@ -8,6 +8,7 @@
 #include "base/settings/topic.h"
 #include "controller/access_rules.h"
 #include "features/mirroring/sync/plan.h"
+#include "metadata/extensions.h"
 
 namespace ottla::mirroring {
 namespace {
@@ -184,6 +185,8 @@ MirrorView view_of(const MetadataImage& image,
                     .copies_groups = mirror.groups.include.has_value(),
                     .copies_acls = mirror.text("acls.enable") == "true" && !is_finished,
                     .follows_log_start = mirror.follows_log_start,
+                    .imports_schemas = !mirror.text(key::kRegistryUrl).empty(),
+                    .has_registry = metadata::has_schema_registry(image),
                     .now = seen.now,
                     .wall_time = seen.wall_time};
     for (const metadata::TopicPtr& topic : MirrorEntry(image, mirror.name).topics())

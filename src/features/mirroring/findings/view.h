@@ -97,6 +97,10 @@ struct MirrorView {
     bool copies_groups = false;
     bool copies_acls = false;
     bool follows_log_start = true;
+    /// It has schema.registry.url.
+    bool imports_schemas = false;
+    /// Of this cluster.
+    bool has_registry = false;
     Instant now;
     WallTime wall_time;
     std::vector<TopicView> topics{};

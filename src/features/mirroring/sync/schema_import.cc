@@ -7,13 +7,9 @@
 #include <array>
 #include <set>
 
-#include "base/base64.h"
 #include "base/crc32c.h"
-#include "base/external_auth.h"
 #include "base/json_writer.h"
-#include "base/numbers.h"
 #include "base/printable.h"
-#include "base/tls_profile.h"
 #include "base/uri.h"
 #include "client/schema_client.h"
 #include "config/node_facts.h"
@@ -21,8 +17,6 @@
 
 namespace ottla::mirroring {
 namespace {
-
-using namespace std::chrono_literals;
 
 void write_value(JsonWriter& out, const Json& value) {
     const bool is_object = value.kind() == Json::Kind::object;
@@ -56,10 +50,6 @@ std::string registration_of(const Json& entry) {
     return out.close('}').take();
 }
 
-bool has_status(const Error& error, int status) {
-    return error.detail.contains(fmt::format("HTTP status {}", status));
-}
-
 /// The registry lacks that route or entry, or this login may not read it.
 bool is_unavailable(const Error& error) {
     return std::ranges::any_of(std::array{400, 401, 403, 404, 405, 422, 501},
@@ -74,73 +64,24 @@ SchemaImport::SchemaImport(const broker::Services& services,
                            const client::MirrorLogin& login)
     : services_(services),
       registry_(registry),
-      urls_(split_list(url)),
-      login_(login),
-      lock_(services.ports.runtime, 1),
-      stopped_(services.ports.runtime) {
-    for (std::string& one : urls_) one.erase(one.find_last_not_of('/') + 1);
-    if (urls_.empty()) urls_.emplace_back();
-}
-
-void SchemaImport::stop() {
-    is_stopped_ = true;
-    stopped_.notify_all();
-}
-
-Task<Result<std::string>> SchemaImport::get(std::string target) {
-    constexpr int kMaxThrottles = 5;
-    Runtime& runtime = services_.ports.runtime;
-    WebRequest request;
-    if (!login_.registry_user.empty())
-        request.form = {"Basic " + to_base64(login_.registry_user), {}};
-    if (!login_.registry_token.empty()) request.form = {"Bearer " + login_.registry_token, {}};
-    if (const TlsProfilePtr& tls =
-            login_.registry_tls ? login_.registry_tls : login_.connection.tls) {
-        request.trusted = tls->trusted;
-        request.client_certificates = tls->certificates;
-        request.client_key = tls->key;
-    }
-    size_t untried = urls_.size() - 1;
-    for (int throttles = 0; !is_stopped_ && services_.node.external_auth != nullptr;) {
-        request.url = urls_.front() + target;
-        Result<std::string> body = co_await services_.node.external_auth->fetch(
-            runtime.shard(), request, runtime.now() + 20s, &stopped_);
-        if (body) co_return body;
-        const std::string& why = body.error().detail;
-        if (untried > 0 && !why.contains("HTTP status 4") && !why.contains(" large")) {
-            --untried;
-            std::ranges::rotate(urls_, urls_.begin() + 1);
-            continue;
-        }
-        const size_t header = why.find(kRetryAfter);
-        if ((header == std::string::npos && !has_status(body.error(), 429)) ||
-            throttles == kMaxThrottles || is_stopped_)
-            co_return fail(ErrorCode::network_exception, fmt::format("{}: {}", urls_.front(), why));
-        const auto seconds = header == std::string::npos
-                                 ? std::nullopt
-                                 : whole_number<uint16_t>(why.substr(header + kRetryAfter.size()));
-        auto stopped = stopped_.wait();
-        (void)co_await with_deadline(runtime, stopped,
-                                     runtime.now() + seconds.value_or(1 << throttles) * 1s);
-        ++throttles;
-    }
-    co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
-}
+      source_(services, url, login),
+      lock_(services.ports.runtime, 1) {}
 
 Task<Result<std::string>> SchemaImport::call_local(std::string method,
                                                    std::string target,
                                                    std::string body) {
-    if (is_stopped_) co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
+    if (source_.is_stopped())
+        co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");
     broker::RegistryCall call{std::move(method), std::move(target), std::move(body)};
     broker::RegistryResponse response = co_await registry_.call_as_mirror(std::move(call));
     if (response.status == 200) co_return std::move(response.body);
     const Json error = Json::parse(response.body).value_or(Json());
-    constexpr int64_t kInvalidSchema = 42201;
-    constexpr int64_t kReferenced = 42206;
-    // Both can pass once other versions are done.
-    const bool is_early =
-        error.integer("error_code") == kInvalidSchema || error.integer("error_code") == kReferenced;
-    co_return fail(is_early ? ErrorCode::would_block : ErrorCode::invalid_request,
+    // An invalid schema or subject, one that is referenced, and one that is too large. They concern
+    // only one version, and some pass once other versions are done.
+    constexpr std::array<int64_t, 4> kOfOneVersion{42201, 42206, 42208, 42209};
+    const bool is_of_version =
+        std::ranges::count(kOfOneVersion, error.integer("error_code").value_or(0)) > 0;
+    co_return fail(is_of_version ? ErrorCode::would_block : ErrorCode::invalid_request,
                    printable(error.text("message").value_or(""), 300));
 }
 
@@ -148,9 +89,9 @@ Task<Status> SchemaImport::check() {
     if (!registry_.is_enabled())
         co_return fail(ErrorCode::invalid_config,
                        "no broker of this cluster has schema.registry.listener");
-    CO_TRY(const std::string body, co_await get("/schemas?limit=1"));
+    CO_TRY(const std::string body, co_await source_.get("/schemas?limit=1"));
     if (Json::parse(body).value_or(Json()).kind() == Json::Kind::list) co_return Status();
-    co_return fail(ErrorCode::invalid_config, urls_.front() + " is not a schema registry");
+    co_return fail(ErrorCode::invalid_config, source_.url() + " is not a schema registry");
 }
 
 Status SchemaImport::take(const Json& entry, Side side, bool with_deleted, Versions& into) {
@@ -197,7 +138,7 @@ Task<Status> SchemaImport::list(Side side,
             "/schemas?deleted={}&offset={}&limit={}{}", with_deleted, offset, page_size_,
             context.empty() ? "" : "&subjectPrefix=" + uri_encoded(context));
         Task<Result<std::string>> reading =
-            side == Side::source ? get(target) : call_local("GET", target);
+            side == Side::source ? source_.get(target) : call_local("GET", target);
         const Result<std::string> body = co_await std::move(reading);
         if (!body && page_size_ > 1 && body.error().detail.contains(" large")) {
             page_size_ /= 2;
@@ -215,7 +156,7 @@ Task<Status> SchemaImport::list(Side side,
 
 Task<Result<std::vector<std::string>>> SchemaImport::contexts(Side side) {
     Task<Result<std::string>> reading =
-        side == Side::source ? get("/contexts") : call_local("GET", "/contexts");
+        side == Side::source ? source_.get("/contexts") : call_local("GET", "/contexts");
     const Result<std::string> body = co_await std::move(reading);
     if (!body && !is_unavailable(body.error())) co_return std::unexpected(body.error());
     std::vector<std::string> prefixes;
@@ -239,7 +180,7 @@ Task<Status> SchemaImport::list_all(Side side, Versions& into) {
 
 Task<Status> SchemaImport::copy_option(std::string path) {
     constexpr size_t kMaxDifferences = 100;
-    const Result<std::string> body = co_await get(path);
+    const Result<std::string> body = co_await source_.get(path);
     if (!body && !is_unavailable(body.error())) co_return std::unexpected(body.error());
     const auto note = [&](std::string text, const char* cure) {
         if (differences_.size() < kMaxDifferences) differences_[path] = {std::move(text), cure};
@@ -265,6 +206,16 @@ Task<Status> SchemaImport::copy_option(std::string path) {
         note(fmt::format("{} of the source's registry is not copied: {}", printable(path, 300),
                          stored.error().detail),
              "");
+    // The response has the members that this registry knows.
+    const Json taken = Json::parse(stored.value_or("")).value_or(Json());
+    for (const std::string& member : theirs.keys()) {
+        if (stored && taken.find(member) == nullptr &&
+            theirs.find(member)->kind() != Json::Kind::null)
+            note(fmt::format(
+                     "{} of the source's registry is copied without {}, which this one lacks",
+                     printable(path, 300), in_quotes(member)),
+                 "");
+    }
     if (const std::string mode = theirs.text("mode").value_or("READWRITE");
         stored && mode != "READWRITE")
         note(fmt::format("{} of the source's registry is {}, and so it is here",
@@ -310,9 +261,10 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
     }
     std::ranges::sort(missing, {},
                       [](const auto* one) { return std::tie(one->second.id, one->first); });
-    while (!missing.empty()) {
-        const auto pass = std::exchange(missing, {});
-        for (const auto* const one : pass) {
+    std::string first_refusal;
+    for (size_t before = 0; !missing.empty() && missing.size() != before;) {
+        before = missing.size();
+        for (const auto* const one : std::exchange(missing, {})) {
             const auto& [name, version] = *one;
             const auto added = co_await call_local(
                 "POST", client::subject_path(name.first) + "/versions", version.body);
@@ -320,14 +272,21 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
                 known_[name] = {version.id, version.checksum, true, version.has_rules};
                 continue;
             }
+            std::string why = fmt::format("version {} of subject {}, with id {}: {}", name.second,
+                                          in_quotes(name.first), version.id, added.error().detail);
+            if (added.error().code != ErrorCode::would_block)
+                co_return fail(ErrorCode::invalid_request, std::move(why));
+            if (missing.empty()) first_refusal = std::move(why);
             missing.push_back(one);
-            if (added.error().code != ErrorCode::would_block || missing.size() == pass.size())
-                co_return fail(
-                    ErrorCode::invalid_request,
-                    fmt::format("version {} of subject {}, with id {}: {}", name.second,
-                                in_quotes(name.first), version.id, added.error().detail));
         }
     }
+    differences_.erase("refused");
+    if (!missing.empty())
+        differences_["refused"] = {
+            fmt::format("this registry cannot hold {} version(s) of the source's, so records that "
+                        "name them cannot be decoded here; first: {}",
+                        missing.size(), first_refusal),
+            "keep using the source's registry for these subjects", true};
     co_return Status();
 }
 
@@ -337,7 +296,7 @@ Task<Status> SchemaImport::delete_softly(const Versions& source) {
         // Pages shift when versions are deleted, so a listing can miss a live one.
         const std::string path =
             fmt::format("{}/versions/{}", client::subject_path(name.first), name.second);
-        const Result<std::string> theirs = co_await get(path);
+        const Result<std::string> theirs = co_await source_.get(path);
         if (theirs) continue;
         if (!has_status(theirs.error(), 404)) co_return std::unexpected(theirs.error());
         const auto deleted = co_await call_local("DELETE", path);

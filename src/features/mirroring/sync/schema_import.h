@@ -3,7 +3,8 @@
 // their ids, version numbers and rules, and the configs and modes of the registry, its contexts and
 // its subjects. It deletes no schema permanently.
 //
-// Invariant: an id that names another schema here stops the import.
+// Invariant: an id that names another schema here stops the import. A schema that this registry cannot
+// hold is a difference, and keeps out only those that refer to it.
 #pragma once
 
 #include <map>
@@ -11,10 +12,9 @@
 #include <vector>
 
 #include "base/json.h"
-#include "client/mirrors.h"
 #include "contracts/schema_registry.h"
 #include "features/mirroring/findings/sync_state.h"
-#include "shard/services.h"
+#include "features/mirroring/sync/source_registry.h"
 
 namespace ottla::mirroring {
 
@@ -34,7 +34,7 @@ public:
     Task<Status> run(Extent extent = Extent::some_subjects);
     /// What the source has and this registry does not, as far as it has been read.
     [[nodiscard]] std::vector<Difference> differences() const;
-    void stop();
+    void stop() { source_.stop(); }
 
 private:
     enum class Side : uint8_t { source, local };
@@ -49,7 +49,6 @@ private:
     /// By subject and number.
     using Versions = std::map<std::pair<std::string, int64_t>, Version>;
 
-    Task<Result<std::string>> get(std::string target);
     Task<Result<std::string>> call_local(std::string method,
                                          std::string target,
                                          std::string body = {});
@@ -67,9 +66,7 @@ private:
 
     const broker::Services& services_;
     broker::SchemaRegistry& registry_;
-    /// The first is in use.
-    std::vector<std::string> urls_;
-    const client::MirrorLogin& login_;
+    SourceRegistry source_;
     /// What the local registry has. It is read again after an error.
     Versions known_;
     /// The configs and modes that were copied, by path. One that the source lacks has no entry.
@@ -80,8 +77,6 @@ private:
     size_t page_size_ = 256;
     size_t listed_bytes_ = 0;
     Budget lock_;
-    Event stopped_;
-    bool is_stopped_ = false;
 };
 
 }  // namespace ottla::mirroring

@@ -97,6 +97,8 @@ Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegist
       background_(destination.runtime()) {}
 
 void Syncer::start() {
+    state_.named_registry = source_.login().registry.url;
+    state_.began_at = destination_.now();
     background_.spawn(run());
     background_.spawn(import_schemas());
 }
