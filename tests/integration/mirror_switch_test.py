@@ -239,20 +239,45 @@ class Offsets(TwoSites):
 class LivingWithIt(TwoSites):
     east_settings = west_settings = AUTHORIZER, "super.users=User:ANONYMOUS"
 
-    def test_revoked_acls_stay_revoked_after_the_way_back(self):
-        do(self.east, "topic create __local")
-        for grant in ("early read topic:t", "late read topic:t", "early read group:g", "own read topic:__local"):
-            do(self.east, f"acl allow {grant}")
+    def revoke_after_a_failover(self, grants, *users):
+        for grant in grants:
+            do(self.east, f"acl {grant}")
         self.mirror("--set acls.enable=true")
-        wait_until(lambda: len(rows(self.west, "acl list")) == 4)
+        wait_until(lambda: len(rows(self.west, "acl list")) == sum("cluster" not in one for one in grants))
         self.fail_over()
-        for user in ("early", "own"):
+        for user in users:
             do(self.west, f"acl remove --user {user}")
-        self.assertIn("--adopt removes", said(self.east, self.way_back("--set acls.enable=true")))
+
+    def test_revoked_acls_stay_revoked_after_the_way_back(self):
+        do(self.east, "topic create diverged")
+        commit(self.east, "g", "t", 1)
+        resources = "topic:t", "topic:*", "topic:diverged", "topic:not-yet", "group:g", "group:*"
+        grants = [f"allow {user} read {resource}" for user in ("early", "late") for resource in resources]
+        self.revoke_after_a_failover(grants, "early")
+        do(self.east, "topic delete diverged")
+        self.assertIn("even if the source has revoked them", said(self.east, self.way_back("--dry-run")))
+        self.assertEqual(said(self.east, self.way_back("--set acls.enable=true")).count("--adopt removes"), 6)
+        self.assertNotIn("User:early", do(self.east, "acl list"))
+        self.assertEqual(len(rows(self.east, "acl list")), 6)
         do(self.west, "acl remove --user late")
-        wait_until(lambda: len(rows(self.east, "acl list")) == 2)
-        self.assertIn("User:own", do(self.east, "acl list"))
-        self.assertRegex(notes(self.east), "stays in force here: .*User:early")
+        wait_until(lambda: rows(self.east, "acl list") == [])
+
+    def test_acls_that_local_applications_may_need_stay_and_are_named(self):
+        do(self.east, "topic create __local")
+        grants = ["allow own read topic:*", "allow own read group:mine", "deny kept-out write topic:t"]
+        grants += ["allow admin alter cluster", "allow admin delete topic:t", "allow gone read group:g"]
+        self.revoke_after_a_failover(grants, "own", "kept-out", "admin", "gone")
+        self.assertEqual(said(self.east, self.way_back("--set acls.enable=true")).count("stays in force"), 4)
+        self.assertEqual(len(rows(self.east, "acl list")), 5)
+        self.assertNotIn("User:gone", do(self.east, "acl list"))
+        wait_until(lambda: len(findings(self.east).get("acl_only_here", [])) == 4)
+
+    def test_a_drill_keeps_the_acls_of_the_standby(self):
+        do(self.west, "acl allow reports read topic:t")
+        self.mirror("--set acls.enable=true")
+        do(self.west, "mirror failover m --all-topics --execute")
+        self.assertIn("stays in force", said(self.west, "mirror alter m --adopt --set acls.enable=true"))
+        self.assertIn("User:reports", do(self.west, "acl list"))
 
     def test_the_state_of_a_mirror_is_no_setting_of_the_user(self):
         self.mirror()

@@ -388,13 +388,12 @@ Task<Status> Commands::fail_over(const Definition& mirror,
                                  const Command& command,
                                  const broker::ConsoleCall& call,
                                  Report& report) {
-    constexpr size_t kMaxOfKind = 20'000;
     const std::optional<Findings> forwarded = co_await request_findings(command, call);
     const Survey before = co_await destination_.survey(mirror.name, 1s);
     CO_TRY(const Topics topics, named_topics(destination_.image(), command));
     Observation seen{Purpose::fail_over, names_in(command), before, sync_state(mirror.name)};
     Assessment found = co_await assess(destination_, mirror, seen);
-    report.add_findings(forwarded.value_or(found.findings), kMaxOfKind);
+    report.add_findings(forwarded.value_or(found.findings), Report::kAllOfKind);
     if (command.executes) {
         CO_TRY(seen.survey, co_await switch_over(destination_, mirror, command, topics, before));
         const Assessment after = co_await assess(destination_, mirror, std::move(seen));

@@ -23,6 +23,9 @@ std::optional<Findings> findings_in(std::string_view report);
 
 class Report {
 public:
+    static constexpr size_t kSomeOfKind = 100;
+    static constexpr size_t kAllOfKind = 20'000;
+
     Report() { out_.open('{'); }
 
     void note(std::string text) { notes_.push_back(std::move(text)); }
@@ -35,7 +38,7 @@ public:
     void add_settings(const Definition& mirror);
     void add_groups(const SyncState& state, Instant now);
     /// As rows and as notes. Beyond `max_of_kind`, the findings of a kind are only counted.
-    void add_findings(const Findings& findings, size_t max_of_kind = 100);
+    void add_findings(const Findings& findings, size_t max_of_kind = kSomeOfKind);
     /// One row of the list of mirrors.
     void add_mirror(const Definition& mirror, const MirrorView& view);
     void add_deleted(const std::string& name) {

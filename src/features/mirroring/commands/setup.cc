@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "base/uuid.h"
+#include "controller/access_rules.h"
 #include "features/mirroring/commands/wanted_definition.h"
 #include "metadata/topic_guards.h"
 
@@ -70,7 +71,8 @@ Task<Status> Setup::run(Background& background) {
         co_return Status();
     }
     if (command_.executes) CO_TRY_STATUS(co_await apply(background, plan));
-    report_.add_findings(plan.findings);
+    // The findings are the only record of the ACLs that an adoption removes.
+    report_.add_findings(plan.findings, command_.adopts ? Report::kAllOfKind : Report::kSomeOfKind);
     report_topics(command_.executes);
     report_.note(command_.executes ? fmt::format("mirror {} was {}", mirror_.name,
                                                  command_.verb == "create" ? "created" : "altered")
@@ -110,8 +112,8 @@ Task<Assessment> Setup::assess_plan() {
              Retention::of(brokers, overridden(current, copied_settings_[topic->name])),
              Retention::of(brokers, overridden(current, one.retention)),
              !current.contains("cleanup.policy") && !current.contains("retention.ms")});
-        seen.adopted.insert(topic->name);
     }
+    for (const PlannedTopic& one : planned) seen.planned.insert(one.name);
     // The topics that the mirror has already are judged afterwards.
     seen.named.emplace();
     co_return co_await assess(destination_, mirror_, std::move(seen), std::move(planned));
@@ -141,23 +143,40 @@ Task<Status> Setup::apply(Background& background, Assessment& plan) {
     co_return Status();
 }
 
-Task<Status> Setup::adopt_acls(const MirrorView& view) {
+Task<Status> Setup::change_acls(Operation operation, std::vector<Uuid> ids) {
     constexpr size_t kMaxItems = 1000;
-    std::vector<Items> changes;
-    for (const LocalAcl& local : view.acls) {
-        if (!command_.adopts || !is_adopted_acl(view, local)) continue;
-        if (changes.empty() || changes.back().size() == kMaxItems) changes.emplace_back();
-        changes.back().push_back({to_string(local.id)});
-    }
-    for (Items& items : changes) {
-        const auto done =
-            co_await destination_.change(mirror_, Operation::adopt_acls, std::move(items));
+    for (size_t at = 0; at < ids.size(); at += kMaxItems) {
+        Items items;
+        for (const Uuid& id : std::span(ids).subspan(at, std::min(kMaxItems, ids.size() - at)))
+            items.push_back({to_string(id)});
+        const auto done = co_await destination_.change(mirror_, operation, std::move(items));
         if (!done)
             co_return rejected(
                 fmt::format("the ACLs were not adopted ({}): run `ottla mirror alter {} --adopt`",
                             done.error().detail, mirror_.name));
     }
     co_return Status();
+}
+
+Task<Status> Setup::adopt_acls(const MirrorView& view) {
+    if (!command_.adopts || !view.sync.source_acls) co_return Status();
+    std::vector<Uuid> ids;
+    for (const LocalAcl& local : view.acls) {
+        if (is_adopted_acl(view, local)) ids.push_back(local.id);
+    }
+    CO_TRY_STATUS(co_await change_acls(Operation::adopt_acls, std::move(ids)));
+    // The periodic work would remove them too, but the source may fail before its next round.
+    std::set<security::Acl> revoked;
+    for (const LocalAcl& local : view.acls) {
+        if (is_adopted_acl(view, local) &&
+            !std::ranges::binary_search(*view.sync.source_acls, local.acl))
+            revoked.insert(local.acl);
+    }
+    std::vector<Uuid> removed;
+    for (const auto& [id, record] : destination_.image().acls) {
+        if (revoked.contains(controller::acl_of(*record))) removed.push_back(id);
+    }
+    co_return co_await change_acls(Operation::remove_acls, std::move(removed));
 }
 
 Task<Status> Setup::end_at_deadline(Background& background) {

@@ -31,6 +31,7 @@ private:
     /// Before anything is changed.
     Task<Assessment> assess_plan();
     Task<Status> apply(Background& background, Assessment& plan);
+    Task<Status> change_acls(Operation operation, std::vector<Uuid> ids);
     Task<Status> adopt_acls(const MirrorView& view);
     Task<Status> store();
     Task<Status> adopt(Background& background);

@@ -37,6 +37,7 @@ public:
         for (const PlannedTopic& topic : view_.planned) check_planned(topic);
         for (const auto& [id, group] : sync_.groups) check_group(id, group);
         for (const LocalAcl& acl : view_.acls) check_acl(acl);
+        check_uncompared_acls();
         for (const Difference& one : sync_.settings)
             found_.push_back({Severity::note, "setting", one.text, one.cure});
         check_schemas();
@@ -380,6 +381,19 @@ private:
                         : "if it was revoked there, run `ottla acl remove` here"});
     }
 
+    void check_uncompared_acls() {
+        const auto count = std::ranges::count_if(view_.acls, &LocalAcl::covers_mirrored);
+        if (!view_.adopts || view_.copies_acls || count == 0) return;
+        found_.push_back(
+            {Severity::note, "unknown_acls",
+             fmt::format("{} ACL(s) on the mirror's topics stay in force here, even if the source "
+                         "has revoked them",
+                         count),
+             fmt::format("to follow the source's, run `ottla mirror alter {} --adopt --set "
+                         "acls.enable=true`",
+                         view_.name)});
+    }
+
     void check_schemas() {
         const bool is_switched = copied_.empty() && !view_.topics.empty();
         for (const Difference& one : sync_.schemas)
@@ -471,10 +485,10 @@ const Finding* first_blocker(const Findings& findings, bool accepts_loss) {
 
 bool is_adopted_acl(const MirrorView& view, const LocalAcl& local) {
     if (local.is_copy || !view.sync.source_acls) return false;
-    // A permission that only concerns the mirror's topics was revoked while the source was active.
-    return is_at_source(view, local.acl) ||
-           (local.acl.effect == security::Effect::allow && local.covers_mirrored &&
-            !local.covers_other && local.acl.name != "*");
+    // Any other permission that the source lacks was revoked while the source was active. A denial
+    // stays, because it may be what keeps clients out of this cluster.
+    return is_at_source(view, local.acl) || (local.acl.effect == security::Effect::allow &&
+                                             !local.may_serve_local && !view.knows_own_acls);
 }
 
 }  // namespace ottla::mirroring

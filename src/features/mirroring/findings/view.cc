@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/coordinator_topics.h"
+#include "base/settings/access.h"
 #include "base/settings/topic.h"
 #include "controller/access_rules.h"
 #include "features/mirroring/sync/plan.h"
@@ -112,7 +114,24 @@ bool covers_any(const security::Acl& acl, const std::set<std::string>& topics) {
     return first != topics.end() && first->starts_with(acl.name);
 }
 
+bool grants_administration(const security::Acl& acl) {
+    using enum security::Operation;
+    return acl.resource == security::ResourceType::cluster &&
+           acl.effect == security::Effect::allow &&
+           (acl.operation == all || acl.operation == alter || acl.operation == cluster_action);
+}
+
+/// Whether an ACL of `principal` applies to one of them.
+bool overlaps(const std::set<std::string>& principals, const std::string& principal) {
+    return principal == security::kEverybody
+               ? !principals.empty()
+               : principals.contains(principal) ||
+                     principals.contains(std::string(security::kEverybody));
+}
+
 std::vector<LocalAcl> local_acls(const MetadataImage& image,
+                                 const Settings& brokers,
+                                 const Definition& mirror,
                                  const MirrorView& view,
                                  std::set<std::string> mirrored) {
     if (image.acls.size() == 0) return {};
@@ -123,15 +142,39 @@ std::vector<LocalAcl> local_acls(const MetadataImage& image,
         if (topic.is_named) named.insert(topic.name);
     }
     for (const auto& [name, topic] : image.topics) {
-        if (!mirrored.contains(topic->name)) others.insert(topic->name);
+        if (!mirrored.contains(topic->name) && find_system_topic(topic->name) == nullptr &&
+            !metadata::is_registry_topic(image, topic->name))
+            others.insert(topic->name);
     }
     const MirrorEntry entry(image, view.name);
     std::vector<LocalAcl> acls;
+    std::set<std::string> administrators;
+    std::set<std::string> local_users;
+    if (!others.empty() && brokers.flag(setting::kAllowEveryoneIfNoAclFound))
+        local_users.emplace(security::kEverybody);
     for (const auto& [id, record] : image.acls) {
         const security::Acl acl = controller::acl_of(*record);
-        if (is_copied_acl(acl))
-            acls.push_back({id, acl, entry.own_acl_id(id) == id, covers_any(acl, mirrored),
-                            covers_any(acl, others), covers_any(acl, named)});
+        if (grants_administration(acl)) administrators.insert(acl.principal);
+        if (!is_copied_acl(acl)) continue;
+        LocalAcl local{.id = id,
+                       .acl = acl,
+                       .is_copy = entry.own_acl_id(id) == id,
+                       .covers_named = covers_any(acl, named)};
+        if (acl.resource == security::ResourceType::topic) {
+            const bool covers_other = covers_any(acl, others);
+            local.covers_mirrored =
+                covers_any(acl, mirrored) || (!covers_other && mirror.topics.matches(acl.name));
+            local.may_serve_local = covers_other || !local.covers_mirrored;
+            if (local.may_serve_local && acl.effect == security::Effect::allow)
+                local_users.insert(acl.principal);
+        }
+        acls.push_back(std::move(local));
+    }
+    for (LocalAcl& local : acls) {
+        const bool is_of_topic = local.acl.resource == security::ResourceType::topic;
+        if (administrators.contains(local.acl.principal) ||
+            (!is_of_topic && overlaps(local_users, local.acl.principal)))
+            local.may_serve_local = true;
     }
     return acls;
 }
@@ -191,7 +234,10 @@ MirrorView view_of(const MetadataImage& image,
                     .wall_time = seen.wall_time};
     for (const metadata::TopicPtr& topic : MirrorEntry(image, mirror.name).topics())
         view.topics.push_back(topic_view(image, brokers, *topic, seen));
-    view.acls = local_acls(image, view, std::move(seen.adopted));
+    view.acls = local_acls(image, brokers, mirror, view, std::move(seen.planned));
+    view.knows_own_acls =
+        std::ranges::any_of(view.acls, &LocalAcl::is_copy) ||
+        std::ranges::count(view.topics, MirrorState::promoted, &TopicView::state) > 0;
     view.sync = std::move(seen.sync);
     return view;
 }

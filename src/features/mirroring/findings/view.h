@@ -79,9 +79,11 @@ struct LocalAcl {
     security::Acl acl;
     /// The mirror removes it when the source does.
     bool is_copy = false;
-    /// It applies to a topic of the mirror, and to any other local topic.
+    /// It applies to a topic that the mirror has or would take.
     bool covers_mirrored = false;
-    bool covers_other = false;
+    /// Something that is not mirrored may depend on it: it applies to a local topic, its principal may
+    /// use one with this group or transactional id, or its principal administers the cluster.
+    bool may_serve_local = false;
     /// It applies to a topic that the command names.
     bool covers_named = false;
 };
@@ -96,6 +98,8 @@ struct MirrorView {
     bool adopts = false;
     bool copies_groups = false;
     bool copies_acls = false;
+    /// The mirror has run before, so an ACL that is no copy was made for this cluster.
+    bool knows_own_acls = false;
     bool follows_log_start = true;
     /// It has schema.registry.url.
     bool imports_schemas = false;
@@ -119,8 +123,8 @@ struct Observation {
     SyncState sync{};
     Instant now{};
     WallTime wall_time{};
-    /// Local topics that are about to be adopted.
-    std::set<std::string> adopted{};
+    /// The topics that are about to be created or adopted.
+    std::set<std::string> planned{};
     bool adopts = false;
 };
 
