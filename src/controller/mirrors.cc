@@ -36,6 +36,8 @@ using Operation = MirrorChange::Operation;
 using Request = protocol::IncrementalAlterConfigsRequest;
 
 constexpr auto kTopicType = metadata::ResourceType::topic;
+/// In a topic's entry.
+constexpr const char* kPlaceholderKey = "placeholder";
 
 Request::AlterConfigsResource to_resource(int8_t type, const Item& item) {
     Request::AlterConfigsResource resource{type, item.name, {}};
@@ -227,10 +229,13 @@ private:
     Status add_topics() {
         if (entry_.definition().contains(key::kFinished))
             return fail(ErrorCode::policy_violation, "all topics of the mirror were promoted");
-        const Item* const schemas = find(metadata::kSchemasTopic);
-        if (schemas != nullptr && schemas->values.contains(MirrorChange::kTopicId) &&
-            change_.items.size() == 1)
-            return replace_schemas(*schemas);
+        if (change_.items.size() == 1) {
+            const Item& item = change_.items.front();
+            if (item.values.contains(MirrorChange::kTopicId) &&
+                (item.name == metadata::kSchemasTopic ||
+                 is_placeholder(image_, change_.mirror, item.name)))
+                return replace_topic(item);
+        }
         create_topics(controller_);
         return {};
     }
@@ -262,8 +267,8 @@ private:
         }
     }
 
-    /// In one transition, because the registry would create its topic again at once.
-    Status replace_schemas(const Item& item) {
+    /// In one transition, because the registry or a client would create it again at once.
+    Status replace_topic(const Item& item) {
         TRY(const TopicPtr old, topic_of(item));
         TRY_STATUS(metadata::check_unprotected(image_, old->name, "be replaced"));
         Decision<protocol::DeleteTopicsResponse> deletion;
@@ -296,6 +301,10 @@ private:
         clear(entry_.resource(topic->id));
         put(entry_.resource(topic->id), key::kCompleteAt, {});
         put(entry_.resource(topic->id), key::kAdoptedAt, std::to_string(now_.value()));
+        if (item.values.contains(MirrorChange::kAsPlaceholder)) {
+            put(item.name, key::kState, std::string(mirror_state_name(MirrorState::paused)));
+            put(entry_.resource(topic->id), kPlaceholderKey, "true");
+        }
         for (const auto& [index, partition] : topic->partitions) {
             clear(entry_.resource(topic->id, index));
             put(entry_.resource(topic->id, index), key::kUnconfirmed, "");
@@ -406,6 +415,8 @@ private:
             if (target.index && state == MirrorState::mirroring) raise_epoch(topic, *target.index);
             if (target.index || !changed.insert(topic.name).second) continue;
             put(topic.name, key::kState, std::string(mirror_state_name(state)));
+            if (state != MirrorState::paused)
+                apply(entry_.resource(topic.id), {{}, {}, {kPlaceholderKey}});
             if (state != MirrorState::promoted) continue;
             put(entry_.resource(topic.id), metadata::kPromotedName, topic.name);
             for (const auto& [index, partition] : topic.partitions) raise_epoch(topic, index);
@@ -520,6 +531,13 @@ Request MirrorChange::to_request() const {
     for (const Item& item : items)
         request.resources.push_back(to_resource(kMirrorResourceType, item));
     return request;
+}
+
+bool is_placeholder(const MetadataImage& image, std::string_view mirror, const std::string& topic) {
+    const MirroredTopic mirrored(image, topic);
+    const TopicPtr local = mirrored.state == MirrorState::paused ? image.topic(topic) : nullptr;
+    return local && mirrored.mirror == mirror &&
+           metadata::MirrorEntry(image, mirrored.mirror).of(local->id).contains(kPlaceholderKey);
 }
 
 bool is_mirror_change(const Request& request) {

@@ -51,8 +51,11 @@ struct MirrorChange {
     static constexpr const char* kPartitions = "#partitions";
     /// In add_topics: the replication factor, unless the controller has a default.
     static constexpr const char* kReplicas = "#replicas";
-    /// In add_topics: the empty `_schemas` that the new one replaces.
+    /// In add_topics: the empty `_schemas` or placeholder that the new one replaces.
     static constexpr const char* kTopicId = "#id";
+    /// In adopt_topics: the topic becomes a placeholder. It is paused, so that it gets no record from
+    /// either side until it is replaced.
+    static constexpr const char* kAsPlaceholder = "#placeholder";
     /// A partition's entry with this key is changed only in that leader epoch.
     static constexpr const char* kLeaderEpoch = "#epoch";
 
@@ -65,6 +68,11 @@ struct MirrorChange {
     Operation operation = Operation::note;
     std::vector<Item> items{};
 };
+
+/// See MirrorChange::kAsPlaceholder.
+bool is_placeholder(const metadata::MetadataImage& image,
+                    std::string_view mirror,
+                    const std::string& topic);
 
 bool is_mirror_change(const protocol::IncrementalAlterConfigsRequest& request);
 

@@ -305,6 +305,19 @@ class LivingWithIt(TwoSites):
         wait_until(lambda: setting(self.west, "awaited", "segment.ms") == "99999")
         self.assertRegex(notes(self.west), "used.: a local topic has this name")
 
+    def test_a_created_topic_with_too_many_partitions_is_replaced(self):
+        self.west.overrides.append("num.partitions=3")
+        self.west.restart("stop")
+        self.mirror()
+        call(self.west, "Metadata", 9, {"topics": [{"name": "awaited"}], "allow_auto_topic_creation": True})
+        self.assertEqual(len(rows(self.west, "topic describe awaited")), 3)
+        do(self.east, "topic create awaited --config segment.ms=99999")
+        do(self.east, "produce awaited", "x\n")
+        wait_for(self.west, "awaited", state="mirroring", log_end=1)
+        self.assertEqual(len(rows(self.west, "topic describe awaited")), 1)
+        self.assertEqual(setting(self.west, "awaited", "segment.ms"), "99999")
+        do(self.west, "mirror promote m --all-topics --execute")
+
     def test_the_drill_of_the_manual(self):
         do(self.east, "topic create orders")
         do(self.east, "produce orders", "1\n")

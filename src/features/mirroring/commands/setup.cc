@@ -214,7 +214,8 @@ Task<Status> Setup::choose_adopted() {
     const Survey open = co_await destination_.survey("");
     for (NewTopic& one : std::exchange(fresh_, {})) {
         const metadata::TopicPtr local = destination_.image().topic(one.item.name);
-        if (!local || one.status || one.status.error().code != ErrorCode::topic_already_exists) {
+        if (!local || one.status || one.status.error().code != ErrorCode::topic_already_exists ||
+            controller::is_placeholder(destination_.image(), mirror_.name, local->name)) {
             fresh_.push_back(std::move(one));
             continue;
         }

@@ -270,8 +270,8 @@ Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requi
 
 Task<Status> Syncer::add_topics(Snapshot& snapshot) {
     CO_TRY(std::vector<NewTopic> fresh, co_await topics_.find_new(snapshot.cluster));
+    CO_TRY_STATUS(co_await topics_.take_unused(fresh));
     CO_TRY_STATUS(co_await topics_.create(fresh));
-    CO_TRY_STATUS(co_await topics_.adopt_unused(fresh));
     snapshot.topics = co_await topics_.add_partitions(snapshot.cluster, survey_);
     set_problem("new partitions", snapshot.topics, Blocks::all_topics);
     std::set<std::string> failed;

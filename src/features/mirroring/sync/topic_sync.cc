@@ -117,7 +117,9 @@ Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cl
     TimeSlice slice(destination_.runtime());
     for (const auto& [name, topic] : cluster.topics) {
         if (slice.is_over()) co_await slice.yield();
-        if ((MirroredTopic(destination_.image(), name).mirror == mirror_.name &&
+        const bool is_placeholder =
+            controller::is_placeholder(destination_.image(), mirror_.name, name);
+        if ((MirroredTopic(destination_.image(), name).mirror == mirror_.name && !is_placeholder &&
              !(adopts && was_failed_over(destination_.image(), name))) ||
             promoted.contains(name) ||
             !is_selected(mirror_, destination_.services().metadata.settings(), name, topic))
@@ -137,9 +139,12 @@ Task<Result<std::vector<NewTopic>>> TopicSync::find_new(const SourceMetadata& cl
             bool is_replaced = false;
             if (name == metadata::kSchemasTopic) is_replaced = co_await has_no_schemas();
             if (!is_replaced)
-                fresh.status =
-                    fail(ErrorCode::topic_already_exists,
-                         "a local topic has this name: delete it, exclude it, or use --adopt");
+                fresh.status = fail(
+                    ErrorCode::topic_already_exists,
+                    is_placeholder
+                        ? "a client has created it here. It is replaced if it is empty; otherwise "
+                          "save its records and delete it"
+                        : "a local topic has this name: delete it, exclude it, or use --adopt");
         }
         if (fresh.status) names.push_back(name);
         found.push_back(std::move(fresh));
@@ -181,7 +186,8 @@ Task<Status> TopicSync::create(std::vector<NewTopic>& topics) {
         for (NewTopic& one : std::span(topics).subspan(first, next - first)) {
             // Another broker may have been faster.
             if (errors.contains(one.item.name) &&
-                MirroredTopic(destination_.image(), one.item.name).mirror != mirror_.name)
+                (MirroredTopic(destination_.image(), one.item.name).mirror != mirror_.name ||
+                 controller::is_placeholder(destination_.image(), mirror_.name, one.item.name)))
                 one.status = std::unexpected(errors.at(one.item.name));
         }
         std::erase_if(items, [&errors](const auto& item) { return errors.contains(item.name); });
@@ -193,43 +199,71 @@ Task<Status> TopicSync::create(std::vector<NewTopic>& topics) {
     co_return Status();
 }
 
-Task<Status> TopicSync::adopt_unused(std::vector<NewTopic>& topics) {
+Task<std::vector<std::string>> TopicSync::find_unused(const std::vector<NewTopic>& topics) {
     const std::string reported = mirror_.text(kConflicts);
     const int64_t default_partitions =
         destination_.services().metadata.settings().number(setting::kNumPartitions);
-    std::map<std::string, metadata::TopicPtr> candidates;
+    const auto looks_created = [&](const metadata::Topic& local) {
+        return reported != "*" && !reported.contains(to_string(local.id)) &&
+               std::cmp_equal(local.partitions.size(), default_partitions) &&
+               destination_.image().config(metadata::ResourceType::topic, local.name).empty();
+    };
+    std::vector<metadata::TopicPtr> candidates;
     for (const NewTopic& one : topics) {
         const metadata::TopicPtr local = destination_.image().topic(one.item.name);
         if (local && !one.status && one.status.error().code == ErrorCode::topic_already_exists &&
-            reported != "*" && !reported.contains(to_string(local->id)) &&
             !used_.contains(local->id) && candidates.size() < kTopicsPerRound &&
-            std::cmp_equal(local->partitions.size(), default_partitions) &&
-            number_in(one.item.values, MirrorChange::kPartitions) >= default_partitions &&
-            destination_.image().config(metadata::ResourceType::topic, local->name).empty())
-            candidates.emplace(local->name, local);
+            (looks_created(*local) ||
+             controller::is_placeholder(destination_.image(), mirror_.name, local->name)))
+            candidates.push_back(local);
     }
-    if (candidates.empty()) co_return Status();
-    const Survey survey = co_await destination_.survey(kAllPartitions);
     std::vector<std::string> names;
-    for (const auto& [name, local] : candidates) {
+    if (candidates.empty()) co_return names;
+    const Survey survey = co_await destination_.survey(kAllPartitions);
+    for (const metadata::TopicPtr& local : candidates) {
         size_t empty = 0;
         for (const auto& [index, partition] : local->partitions) {
             const auto status = survey.find({local->id, index});
-            if (status == survey.end()) continue;
-            if (status->second.high_watermark > Offset{0}) used_.insert(local->id);
+            if (status == survey.end() || status->second.epoch != partition->leader_epoch) continue;
+            if (std::max(status->second.high_watermark, status->second.epoch_start) > Offset{0})
+                used_.insert(local->id);
             ++empty;
         }
-        if (empty == local->partitions.size() && !used_.contains(local->id)) names.push_back(name);
+        // It may have become a placeholder only after its leaders had responded.
+        if (empty == local->partitions.size() && !used_.contains(local->id) &&
+            destination_.image().topic(local->name) == local)
+            names.push_back(local->name);
+    }
+    co_return names;
+}
+
+Task<Status> TopicSync::take_unused(std::vector<NewTopic>& topics) {
+    std::vector<std::string> names = co_await find_unused(topics);
+    std::set<std::string> placeholders;
+    for (const std::string& name : names) {
+        if (controller::is_placeholder(destination_.image(), mirror_.name, name))
+            placeholders.insert(name);
     }
     CO_TRY(auto plans, co_await settings_of(std::move(names)));
     Items items;
-    for (const NewTopic& one : topics) {
+    for (NewTopic& one : topics) {
         const auto plan = plans.find(one.item.name);
-        if (plan == plans.end() || !plan->second) continue;
+        const metadata::TopicPtr local = destination_.image().topic(one.item.name);
+        if (plan == plans.end() || !plan->second || !local) continue;
+        if (placeholders.contains(one.item.name)) {
+            one.item.values.merge(plan->second->copied);
+            one.item.values.merge(plan->second->initial);
+            one.status = {};
+            continue;
+        }
         // A record may arrive meanwhile. It stops the partition, and no setting may delete it then.
-        items.push_back(one.item);
-        items.back().values.merge(longer_retention(destination_.services().metadata.settings(), {},
-                                                   plan->second->copied));
+        ConfigValues& values = items.emplace_back(one.item).values;
+        values.merge(longer_retention(destination_.services().metadata.settings(), {},
+                                      plan->second->copied));
+        if (number_in(values, MirrorChange::kPartitions) <
+                static_cast<int64_t>(local->partitions.size()) ||
+            number_in(values, MirrorChange::kReplicas) > static_cast<int64_t>(replicas_of(*local)))
+            values[MirrorChange::kAsPlaceholder] = "true";
     }
     if (items.empty()) co_return Status();
     CO_TRY_STATUS(co_await destination_.change(mirror_, Operation::adopt_topics, items));
@@ -238,7 +272,8 @@ Task<Status> TopicSync::adopt_unused(std::vector<NewTopic>& topics) {
         fmt::format("mirror {}: adopted {} empty topic(s) that a client had created; first: {}",
                     mirror_.name, items.size(), items.front().name));
     std::erase_if(topics, [this](const NewTopic& one) {
-        return MirroredTopic(destination_.image(), one.item.name).mirror == mirror_.name;
+        return MirroredTopic(destination_.image(), one.item.name).state == MirrorState::mirroring &&
+               MirroredTopic(destination_.image(), one.item.name).mirror == mirror_.name;
     });
     co_return Status();
 }

@@ -45,7 +45,9 @@ public:
     Task<Status> create(std::vector<NewTopic>& topics);
     /// A client that asks for a topic creates it, perhaps before the mirror does. This adopts the
     /// conflicting topics that look like that and have never had a record, and removes them from `topics`.
-    Task<Status> adopt_unused(std::vector<NewTopic>& topics);
+    /// One with too many partitions or too few replicas becomes a placeholder instead. If a later call
+    /// finds it still empty, it clears its error, so that `create` replaces it.
+    Task<Status> take_unused(std::vector<NewTopic>& topics);
     Task<Status> add_partitions(const SourceMetadata& cluster, const Survey& survey);
 
     /// Those of topics that are no longer being copied from that cluster.
@@ -78,6 +80,7 @@ private:
     Task<Result<std::map<std::string, Result<TopicSettings>>>> settings_of(
         std::vector<std::string> topics);
     Task<bool> has_no_schemas();
+    Task<std::vector<std::string>> find_unused(const std::vector<NewTopic>& topics);
 
     Destination& destination_;
     Source& source_;
