@@ -34,8 +34,9 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     registry::RegistryFeature registry =
         registry::make_registry(frontend, groups.reporter, forwarded);
     rest::RestFeature rest = rest::make_rest(frontend, registry.schemas, forwarded);
-    shard.add(
-        mirroring::make_mirroring(frontend, groups.mirrored_offsets, registry.schemas, forwarded));
+    mirroring::MirroringFeature mirrors =
+        mirroring::make_mirroring(frontend, groups.mirrored_offsets, registry.schemas, forwarded);
+    shard.add(std::move(mirrors.feature));
     // In this order, HTTP requests are drained while the registry runs, and their waits end before the listeners close.
     shard.add(std::move(rest.feature));
     const auto add_listener = [&](const broker::HttpListenerKey& key, web::Api& api) {
@@ -64,7 +65,7 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
     auto& queues = shard.add<admin::QueueMonitor>(share.reporter);
     forwarded.add(admin::QueueMonitor::kCall, queues);
-    auto& health = shard.add<admin::Admin>(monitor, queues, node);
+    auto& health = shard.add<admin::Admin>(monitor, queues, mirrors.reporter, node);
     auto& calls = shard.add<console::Calls>(frontend, health, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);

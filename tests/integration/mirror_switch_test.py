@@ -164,8 +164,10 @@ class Retention(TwoSites):
         wait_for(self.west, "old", log_end=5)
         wait_until(lambda: findings(self.west).get("starts_later") == ["old"])
         wait_until(lambda: "would lose records" in said(self.west, "cluster health"))
-        shown = Console(self.west.admin).call("Mirrors", {"name": "m"})["notes"]
-        self.assertIn("starts 5 offset(s) later", "".join(shown))
+        self.assertRegex(said(self.west, "cluster health"), "mirror m: old-0 starts 5 offset.*delete the local topic")
+        console = Console(self.west.admin)
+        self.assertIn("starts_later", [one["kind"] for one in console.call("Mirrors", {"name": "m"})["findings"]])
+        self.assertIn("old-0 starts 5 offset(s) later", str(console.call("Health", {})["conditions"]))
         for line in ("promote m old", "failover m old"):
             self.assertIn("starts 5 offset(s) later", said(self.west, f"mirror {line}"))
         self.assertNotIn("later", said(self.west, "mirror promote m t"))
@@ -216,6 +218,7 @@ class Offsets(TwoSites):
         commit(self.east, "app", "t", 2)
         wait_until(lambda: group_states(self.west) == {"app": "ahead", "tested": "moved"})
         wait_until(lambda: "2 mirrored group(s)" in said(self.west, "cluster health"))
+        self.assertRegex(said(self.west, "cluster health"), "(?s)app. is ahead.*tested. has members")
         self.east.kill()
         preview = said(self.west, "mirror failover m --all-topics")
         for finding in ("app. is ahead", "tested. has members or commits here", "output-0: the source ends at 1"):
@@ -234,6 +237,7 @@ class Offsets(TwoSites):
         wait_until(lambda: group_states(cluster).get("reader") == "moved")
         for node in cluster.nodes:
             self.assertRegex(said(node, "mirror failover m t"), "reader. has members or commits here")
+        wait_until(lambda: said(cluster.nodes[2], "cluster health").count("has members or commits here") == 1)
 
 
 class LivingWithIt(TwoSites):

@@ -45,7 +45,9 @@ struct MirrorGauges {
                               "Mirrored groups that are ahead of the records or have moved here.");
 };
 
-class Mirroring final : public broker::Feature, public broker::ConsoleCallServer {
+class Mirroring final : public broker::Feature,
+                        public broker::ConsoleCallServer,
+                        public broker::MirrorReporter {
 public:
     Mirroring(server::Frontend& frontend,
               broker::MirroredOffsets& offsets,
@@ -111,6 +113,12 @@ public:
         auto work = [&call](Mirroring& first) { return first.serve(std::move(call)); };
         const Result<Buffer> result = co_await on(ShardIndex{0}, work);
         co_return web::forwarded_result(result);
+    }
+
+    [[nodiscard]] std::vector<health::Condition> findings() const override {
+        std::map<std::string, const Summary*> summaries;
+        for (const auto& [name, syncer] : syncers_) summaries.emplace(name, &syncer->summary());
+        return warnings_of(summaries);
     }
 
 private:
@@ -280,12 +288,12 @@ private:
         gauges_.lag.set(sum.lag);
         gauges_.lag_seconds.set(sum.lag_seconds);
         gauges_.missed.set(sum.missed);
-        FindingCounts found;
+        Summary found;
         int64_t problems = 0;
         for (const auto& [name, syncer] : syncers_) {
-            found.losses += syncer->counts().losses;
-            found.groups += syncer->counts().groups;
-            found.offsets_after_promotion += syncer->counts().offsets_after_promotion;
+            found.losses += syncer->summary().losses;
+            found.groups += syncer->summary().groups;
+            found.offsets_after_promotion += syncer->summary().offsets_after_promotion;
             problems += std::ssize(syncer->state().problems);
         }
         gauges_.losses.set(found.losses);
@@ -318,15 +326,16 @@ private:
 
 }  // namespace
 
-std::unique_ptr<broker::Feature> make_mirroring(server::Frontend& frontend,
-                                                broker::MirroredOffsets& offsets,
-                                                broker::SchemaRegistry& registry,
-                                                web::ForwardedCalls& forwarded) {
+MirroringFeature make_mirroring(server::Frontend& frontend,
+                                broker::MirroredOffsets& offsets,
+                                broker::SchemaRegistry& registry,
+                                web::ForwardedCalls& forwarded) {
     auto feature = std::make_unique<Mirroring>(frontend, offsets, registry);
     for (const std::string_view name : {client::kDescribeMirrors, client::kAlterMirrors,
                                         kSurveyCall, kCommitCall, kConfiguredCall, kCommandCall})
         forwarded.add(name, *feature);
-    return feature;
+    const broker::MirrorReporter& reporter = *feature;
+    return {std::move(feature), reporter};
 }
 
 }  // namespace ottla::mirroring

@@ -11,6 +11,7 @@
 
 #include <memory>
 
+#include "contracts/mirror_report.h"
 #include "contracts/mirrored_offsets.h"
 #include "contracts/schema_registry.h"
 #include "server/frontend.h"
@@ -19,9 +20,14 @@
 
 namespace ottla::mirroring {
 
-std::unique_ptr<broker::Feature> make_mirroring(server::Frontend& frontend,
-                                                broker::MirroredOffsets& offsets,
-                                                broker::SchemaRegistry& registry,
-                                                web::ForwardedCalls& forwarded);
+struct MirroringFeature {
+    std::unique_ptr<broker::Feature> feature;
+    const broker::MirrorReporter& reporter;
+};
+
+MirroringFeature make_mirroring(server::Frontend& frontend,
+                                broker::MirroredOffsets& offsets,
+                                broker::SchemaRegistry& registry,
+                                web::ForwardedCalls& forwarded);
 
 }  // namespace ottla::mirroring

@@ -18,7 +18,6 @@
 #include "features/observability/topic_metrics.h"
 #include "health/backup.h"
 #include "health/clocks.h"
-#include "health/mirrors.h"
 #include "ottla/workers.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
@@ -43,7 +42,8 @@ health::Tally led_copied_partitions(const metadata::MetadataImage& image,
     for (const auto& [name, topic] : image.topics) {
         const bool has_positions = name == broker::kGroupTopic || name == broker::kShareStateTopic;
         const bool is_compacted =
-            name != broker::kTransactionTopic && settings.flag(setting::kOttlaBackupCompactedEnable) &&
+            name != broker::kTransactionTopic &&
+            settings.flag(setting::kOttlaBackupCompactedEnable) &&
             topic_text(settings, image.config(metadata::ResourceType::topic, name),
                        topic_setting::kCleanupPolicy)
                 .contains("compact");
@@ -140,6 +140,7 @@ Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
 Admin::Admin(const broker::Services& services,
              ShardMonitor& monitor,
              QueueMonitor& queues,
+             const broker::MirrorReporter& mirrors,
              const broker::NodeView& node)
     : Feature(services),
       runtime_(services.ports.runtime),
@@ -147,7 +148,7 @@ Admin::Admin(const broker::Services& services,
       metadata_(services.metadata),
       monitor_(monitor),
       queues_(queues),
-      health_(services, monitor, node),
+      health_(services, monitor, mirrors, node),
       group_lag_(services, monitor) {}
 
 void Admin::add_routes(http::Router& router) {
@@ -182,7 +183,9 @@ Task<std::vector<health::Condition>> Admin::conditions() {
     const auto work = [](Admin& first) { return first.health_.node_state(); };
     const health::NodeState node = co_await on(ShardIndex{0}, work);
     std::vector<health::Condition> found = node.conditions();
-    health::add_mirror_conditions(monitor_.instance_on(ShardIndex{0}).metrics(), found);
+    const auto ask_mirrors = [](Admin& first) { return first.health_.mirror_conditions(); };
+    const std::vector<health::Condition> of_mirrors = co_await on(ShardIndex{0}, ask_mirrors);
+    found.insert(found.end(), of_mirrors.begin(), of_mirrors.end());
     health::add_clock_conditions(monitor_.instance_on(router().control()).metrics(), found);
     if (!node_.object_stores.empty()) {
         const Metrics& metrics = monitor_.instance_on(ShardIndex{0}).metrics();

@@ -33,6 +33,7 @@ public:
     Admin(const broker::Services& services,
           ShardMonitor& monitor,
           QueueMonitor& queues,
+          const broker::MirrorReporter& mirrors,
           const broker::NodeView& node);
 
     void add_routes(http::Router& router) override;

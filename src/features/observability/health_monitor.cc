@@ -61,9 +61,11 @@ Task<std::vector<std::string>> late_queues(ShardMonitor& shard) {
 
 HealthMonitor::HealthMonitor(const broker::Services& services,
                              ShardMonitor& shards,
+                             const broker::MirrorReporter& mirrors,
                              const broker::NodeView& node)
     : services_(services),
       shards_(shards),
+      mirrors_(mirrors),
       node_(node),
       peers_(services.ports,
              {.client_id = "ottla-health",
@@ -164,6 +166,13 @@ Task<health::NodeState> HealthMonitor::node_state() {
     co_return node;
 }
 
+Task<std::vector<health::Condition>> HealthMonitor::mirror_conditions() {
+    std::vector<health::Condition> found;
+    health::add_mirror_conditions(shards_.instance_on(ShardIndex{0}).metrics(), found);
+    std::ranges::move(mirrors_.findings(), std::back_inserter(found));
+    co_return found;
+}
+
 Task<Result<health::Quorum>> HealthMonitor::request_quorum(controller::Asker user) {
     protocol::DescribeQuorumRequest request;
     request.topics.push_back({"__cluster_metadata", {{0}}});
@@ -189,8 +198,8 @@ Task<health::ClusterState> HealthMonitor::local_view(health::NodeState node) {
         view.ottla_active_controller = node.active_controller.value();
     view.ottla_problems = node.address_problems;
     view.ottla_conditions = node.conditions();
-    health::add_mirror_conditions(shards_.instance_on(ShardIndex{0}).metrics(),
-                                  view.ottla_conditions);
+    std::vector<health::Condition> of_mirrors = co_await mirror_conditions();
+    std::ranges::move(of_mirrors, std::back_inserter(view.ottla_conditions));
     for (const auto& [id, known] : services_.metadata.image().brokers) {
         view.brokers.push_back({.broker_id = id.value(), .is_fenced = known->fenced});
         state.survey.brokers.push_back({.id = id.value(), .is_fenced = known->fenced});

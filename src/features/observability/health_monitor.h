@@ -8,6 +8,7 @@
 #include <set>
 
 #include "client/connections.h"
+#include "contracts/mirror_report.h"
 #include "contracts/node_view.h"
 #include "controller/ask.h"
 #include "features/observability/cluster_view.h"
@@ -21,11 +22,13 @@ class HealthMonitor {
 public:
     HealthMonitor(const broker::Services& services,
                   ShardMonitor& shards,
+                  const broker::MirrorReporter& mirrors,
                   const broker::NodeView& node);
 
     /// Only what readiness depends on.
     Task<health::NodeState> readiness();
     Task<health::NodeState> node_state();
+    Task<std::vector<health::Condition>> mirror_conditions();
     Task<ClusterView> count_partitions(std::set<int32_t> unreachable);
     /// The cluster by this node's metadata. Only the active controller knows the state of the voters.
     Task<health::ClusterState> local_view(health::NodeState node);
@@ -41,6 +44,7 @@ private:
 
     const broker::Services& services_;
     ShardMonitor& shards_;
+    const broker::MirrorReporter& mirrors_;
     const broker::NodeView& node_;
     client::Connections peers_;
     /// What `counts_` was counted from.

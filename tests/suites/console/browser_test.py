@@ -112,7 +112,7 @@ class Mirrors(BrowserTest):
             self.go("mirrors")
             self.see("east", "Mirroring")
             self.go("mirrors", "east")
-            self.see("orders", MARKUP, "Mirrored", "a local topic has this name", source.address)
+            self.see("orders", MARKUP, "Mirrored", "Obstacle", "a local topic has this name", source.address)
             self.screenshot(f"mirror-{size}")
 
 

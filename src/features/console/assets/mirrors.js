@@ -12,6 +12,8 @@ import { badge, definitions, notice, section } from "./widgets.js";
 
 /** @type {Record<string, import("./widgets.js").Tone>} */
 const TONES = { mirroring: "good", mirrored: "good", paused: "warn", ahead: "warn", stopped: "bad" };
+/** @type {Record<string, import("./widgets.js").Tone>} */
+const SEVERITY_TONES = { obstacle: "bad", loss: "bad", note: "warn" };
 const LATE_SECONDS = 60;
 
 /** @param {Message} row */
@@ -84,10 +86,28 @@ export function mirrorPage(page, name) {
     [linked("Group", "group", "groups"), STATE, amount("Age of offsets", "age_seconds", duration), REASON],
     { empty: "No group of the source has offsets in these topics." },
   );
+  const findings = new Table(
+    [
+      texts(
+        "Severity",
+        (row) => row.severity,
+        "",
+        ({ severity }) => badge(SEVERITY_TONES[severity] ?? "plain", capitalized(severity)),
+      ),
+      texts("Finding", (row) => row.finding, "name"),
+      texts("Cure", (row) => row.cure, "name"),
+    ],
+    { empty: "The comparison with the source has found no difference.", keepsOrder: true },
+  );
   const notes = h("div", "stack");
   const settings = h("div", {});
-  const sections = [section("Groups", groups.element), section("Settings", settings)];
-  page.render(name, { parent: ["Mirrors", "mirrors"] }, notes, partitions.element, ...sections);
+  const sections = [
+    section("What changes if the clients switch now", findings.element),
+    section("Partitions", partitions.element),
+    section("Groups", groups.element),
+    section("Settings", settings),
+  ];
+  page.render(name, { parent: ["Mirrors", "mirrors"] }, notes, ...sections);
   page.poll(async () => {
     /** @type {{partitions: Message[], groups: Message[], settings: Message[], notes: string[], findings?: Message[]}} */
     const report = await call("Mirrors", { name });
@@ -96,10 +116,11 @@ export function mirrorPage(page, name) {
     settings.replaceChildren(
       definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])),
     );
-    // The table shows the lag already.
-    const lag = (report.findings ?? []).filter((one) => one.severity === "lag").map((one) => one.finding);
-    const shown = report.notes.filter((text) => !lag.some((finding) => text.startsWith(finding)));
-    const lines = shown.map((text) => h("div", {}, text));
-    notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "What differs from the source", ...lines)] : []));
+    const found = report.findings ?? [];
+    findings.update(found);
+    // The notes repeat the findings for the command line.
+    const repeated = new Set(found.map(({ finding, cure }) => (cure ? `${finding}: ${cure}` : finding)));
+    const lines = report.notes.filter((text) => !repeated.has(text)).map((text) => h("div", {}, text));
+    notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "This list is incomplete", ...lines)] : []));
   });
 }

@@ -155,7 +155,7 @@ Task<> Syncer::run() {
             next_round_ = kNever;
             const Instant began = destination_.now();
             co_await round();
-            co_await count_findings();
+            co_await summarize();
             last_round_ = began;
             round_ended_.notify_all();
             next_round_ = std::min(next_round_, destination_.now() + mirror_.sync_interval);
@@ -227,20 +227,10 @@ void Syncer::collect_settings() {
     state_.source_retention = topics_.source_retention();
 }
 
-Task<> Syncer::count_findings() {
+Task<> Syncer::summarize() {
     Observation seen{.survey = survey_, .sync = state_};
     const Assessment found = co_await assess(destination_, mirror_, std::move(seen));
-    counts_ = {};
-    for (const Finding& one : found.findings) {
-        if (one.severity == Severity::loss) ++counts_.losses;
-        if (one.kind == finding_kind::kGroupAhead || one.kind == finding_kind::kGroupMoved)
-            ++counts_.groups;
-    }
-    for (const TopicView& topic : found.view.topics) {
-        if (topic.state != MirrorState::promoted || is_vendor_topic(topic.name)) continue;
-        for (const PartitionView& one : topic.partitions)
-            counts_.offsets_after_promotion += std::clamp<int64_t>(one.lag, 0, INT32_MAX);
-    }
+    summary_ = Summary::of(found.view, found.findings);
 }
 
 Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requires_stable) {

@@ -13,20 +13,13 @@
 #include <optional>
 
 #include "base/background.h"
+#include "features/mirroring/findings/summary.h"
 #include "features/mirroring/sync/group_sync.h"
 #include "features/mirroring/sync/schema_import.h"
 #include "features/mirroring/sync/switchover.h"
 #include "features/mirroring/sync/topic_sync.h"
 
 namespace ottla::mirroring {
-
-/// For the metrics, from the findings of the last round.
-struct FindingCounts {
-    int64_t losses = 0;
-    /// Those that are ahead or have moved.
-    int64_t groups = 0;
-    int64_t offsets_after_promotion = 0;
-};
 
 class Syncer {
 public:
@@ -37,7 +30,8 @@ public:
     /// For one that connects like the current one.
     void update(Definition mirror);
     [[nodiscard]] const SyncState& state() const { return state_; }
-    [[nodiscard]] const FindingCounts& counts() const { return counts_; }
+    /// Of the last round.
+    [[nodiscard]] const Summary& summary() const { return summary_; }
     /// Brings the state up to date, if the source responds within a few seconds.
     Task<> refresh();
 
@@ -73,7 +67,7 @@ private:
     Task<> read_ends(Snapshot& snapshot);
     Task<> read_expired(const SourceMetadata& cluster, const Topics& topics);
     void await_records(const Snapshot& snapshot);
-    Task<> count_findings();
+    Task<> summarize();
     void collect_settings();
     /// Applies the offsets and settings whose records have arrived.
     Task<> settle();
@@ -97,7 +91,7 @@ private:
     SchemaImport schemas_;
     SyncState state_;
     GroupSync groups_;
-    FindingCounts counts_;
+    Summary summary_;
     Survey survey_;
     std::optional<OffsetReading> pending_;
     /// When the source's ends were last read.
