@@ -86,7 +86,7 @@ ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload
     ignore-later-remote-aborts)
 ottla_finds_bugs(mirror mirror-aborted-records mirror-keeps-producers mirror-misses-silently mirror-misses-tombstones
     mirror-hides-findings mirror-offsets-early mirror-over-commits mirror-trims-protected mirror-trusts-leader
-    mirror-without-comparison produce-to-mirror promote-behind)
+    mirror-without-comparison produce-to-mirror promote-behind promote-later-start)
 ottla_finds_bugs(recovery delete-diverged-log roll-back-retention)
 ottla_finds_bugs(backup backup-follows-loss delete-named-segments)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)

@@ -487,6 +487,17 @@ private:
             co_await rest();
         }
     }
+    /// A leader that is cut off deletes records on request, and the copy follows it. The next leader
+    /// has them still.
+    Task<Status> make_source_forget_deletion() {
+        const std::string topic = "trimmed";
+        Producer producer(source_, {});
+        CO_TRY(const Offset last, co_await append(producer, topic));
+        written_[topic][last] = {"", std::to_string(serial_)};
+        CO_TRY_STATUS(co_await await_copy(source_, copy_, topic));
+        deleted_ends_[topic] = last + 1;
+        co_return co_await sites_.delete_at_isolated_leader(topic, last + 1);
+    }
     Task<Status> compare_others() {
         CO_TRY_STATUS(co_await await_full_isrs());
         if (has_unclean_topics_) CO_TRY_STATUS(co_await compare_lossy());
@@ -503,6 +514,7 @@ private:
             CO_TRY(const Offset start, co_await offset_of(copy_, topic, client::kLogStart));
             if (!theirs.empty() && theirs.begin()->first < start) {
                 expect(start <= deleted_ends_[topic], 3, topic + " has deleted records by itself");
+                sites_.world.note("the copy of " + topic + " starts later than the source");
                 CO_TRY_STATUS(co_await check_promotion_refused(topic));
                 theirs.erase(theirs.begin(), theirs.lower_bound(start));
             }
@@ -601,6 +613,8 @@ private:
         sites_.settle();
         sites_.finish(compare_pipeline(5), "reading the pipeline");
         sites_.finish(check_promoted_offset(), "reading the offsets");
+        sites_.finish(make_source_forget_deletion(), "deleting at an isolated leader");
+        sites_.settle();
         sites_.finish(compare_others(), "reading the other topics");
         sites_.finish(write_after_switch(), "writing to the destination");
         sites_.finish(go_back(), "the way back");

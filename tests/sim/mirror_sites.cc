@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/properties.h"
+#include "protocol/delete_records.h"
 #include "records/batch.h"
 
 namespace ottla::sim {
@@ -140,6 +141,19 @@ void MirrorSites::cut(const std::string& one, const std::string& other, Duration
 void MirrorSites::isolate_source_node(size_t index, Duration span) {
     world.note("fault: isolation of the leader " + host(Site::source, index));
     strike_network({"isolation", Site::source, index, span});
+}
+
+Task<Status> MirrorSites::delete_at_isolated_leader(std::string topic, Offset end) {
+    client::Client& client = new_client(Site::source);
+    const Instant deadline = client.runtime().now() + 10s;
+    CO_TRY(client::Connection* const connection, co_await client.leader(topic, 0, deadline));
+    CO_TRY(const auto known, co_await client.topic(topic, false, deadline));
+    isolate_source_node(static_cast<size_t>(known.leaders.at(0).value() - 1), 15s);
+    protocol::DeleteRecordsRequest request;
+    request.topics.push_back({topic, {{0, end.value()}}});
+    // It times out, because no follower learns of it.
+    (void)co_await connection->call(std::move(request), deadline);
+    co_return Status();
 }
 
 void MirrorSites::cut_off(size_t index, Duration span) {

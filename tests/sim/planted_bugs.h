@@ -161,6 +161,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"produce-to-mirror", {"mirror"}, {"(mirror invariant 4)"}},
     // A promotion does not wait for the copy.
     {"promote-behind", {"mirror"}, {"(mirror invariant 5)"}},
+    // A promotion does not mind that the source has older records than the copy.
+    {"promote-later-start", {"mirror"}, {"(mirror invariant 9)"}},
     // The schema registry responds from its own copy without catching up with the leader.
     {"read-stale-schemas", {"quorum-registry"}, {"(invariant 13)"}},
     // What a checkpoint said about a deleted log is taken for the new one of its name.

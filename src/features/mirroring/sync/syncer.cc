@@ -461,6 +461,9 @@ Task<Status> Syncer::judge(Promotion& promotion) {
     Assessment found = co_await assess(destination_, mirror_, std::move(seen));
     if (destination_.services().node.faults.planted("promote-behind"))
         std::erase_if(found.findings, [](const Finding& one) { return !one.topic.empty(); });
+    if (destination_.services().node.faults.planted("promote-later-start"))
+        std::erase_if(found.findings,
+                      [](const Finding& one) { return one.kind == "starts_later"; });
     const Findings& findings = promotion.findings.emplace(std::move(found.findings));
     const Finding* const blocker = first_blocker(findings, promotion.command.accepts_loss);
     if (blocker == nullptr) co_return Status();
