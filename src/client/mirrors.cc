@@ -85,7 +85,7 @@ void visit_login(auto& member, auto& login) {
     member("registry_headers", login.registry.headers);
     member("registry_proxy", login.registry.proxy);
     member("registry_timeout_ms", login.registry.timeout);
-    member("registry_refusal", login.registry.refusal);
+    member("registry_error", login.registry.error);
 }
 
 void visit_tls(auto& member, auto& tls) {

@@ -40,7 +40,7 @@ struct RegistryLogin {
     TlsProfilePtr tls;
     Duration timeout = std::chrono::seconds(20);
     /// Why the client file cannot be obeyed. That is an error only for a mirror that uses the registry.
-    std::string refusal;
+    std::string error;
 };
 
 /// How a mirror connects, by value. None of it makes a broker read a file, unless it `uses_own_identity`.

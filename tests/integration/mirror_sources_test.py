@@ -218,7 +218,8 @@ class Registries(Sources):
         self.assertIn("HTTP header", failure(self.copy, self.preview(self.url, r"request.header.a=b\r\nc: d")))
         self.registry.needed = {"Authorization": "Bearer token", "target-sr-cluster": "lsrc-1", "X-Team": "a b"}
         static = "bearer.auth.credentials.source=STATIC_TOKEN", "bearer.auth.token=token"
-        do(self.copy, self.preview(self.url, *static, "bearer.auth.logical.cluster=lsrc-1", "request.header.X-Team=a b"))
+        headers = "bearer.auth.logical.cluster=lsrc-1", "request.header.X-Team=a b"
+        do(self.copy, self.preview(self.url, *static, *headers))
 
     def test_an_oauth_token_is_kept_until_it_is_refused(self):
         refusal = failure(self.copy, self.preview(*self.oauth, "bearer.auth.client.secret=wrong-one"))

@@ -234,7 +234,7 @@ RegistryLogin read_registry_login(const std::string& origin,
     const Status read =
         read_all_of_registry(origin, properties_of_registry(properties), sasl, login);
     if (read) return login;
-    return {.url = login.url, .refusal = read.error().detail};
+    return {.url = login.url, .error = read.error().detail};
 }
 
 }  // namespace ottla::app

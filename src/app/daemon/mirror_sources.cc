@@ -119,9 +119,9 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
     const Result<std::string> login = read_mirror_login(origin, properties, false);
     if (login) {
         TRY(const client::MirrorLogin read, client::MirrorLogin::decode(*login));
-        if (!read.registry.refusal.empty())
+        if (!read.registry.error.empty())
             into.warnings.push_back(origin +
-                                    ": no schemas can be imported: " + read.registry.refusal);
+                                    ": no schemas can be imported: " + read.registry.error);
         return set(mirror_setting::kLogin, *login);
     }
     const std::string& why = login.error().detail;

@@ -2,7 +2,6 @@
 // The definition that `create` or `alter` asks for.
 //
 // Invariant: a stored login is never sent to another address than the stored one.
-// pure
 #pragma once
 
 #include <string>

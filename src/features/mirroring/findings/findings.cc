@@ -201,16 +201,18 @@ private:
                                                      one.only_at_source);
             });
         if (is_for(Purpose::set_up))
-            add_for_partitions(topic, Severity::note, "starts_earlier", "",
-                               [&](const PartitionView& one) {
-                                   return !one.kept_below || !view_.follows_log_start
-                                              ? ""
-                                              : fmt::format(
-                                                    " keeps its records below offset {}, "
-                                                    "which the source lacks, until the "
-                                                    "source deletes further ones",
-                                                    *one.kept_below);
-                               });
+            add_for_partitions(
+                topic, Severity::note, "starts_earlier",
+                "to keep them for as long as the retention allows, set follow.log.start=false",
+                [&](const PartitionView& one) {
+                    return !one.kept_below || !view_.follows_log_start
+                               ? ""
+                               : fmt::format(
+                                     " keeps its records below offset {}, "
+                                     "which the source lacks, until the "
+                                     "source deletes further ones",
+                                     *one.kept_below);
+                });
         if (is_for(Purpose::promote)) check_expired(topic);
     }
 

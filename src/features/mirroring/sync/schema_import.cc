@@ -261,7 +261,7 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
     }
     std::ranges::sort(missing, {},
                       [](const auto* one) { return std::tie(one->second.id, one->first); });
-    std::string first_refusal;
+    std::string first_error;
     for (size_t before = 0; !missing.empty() && missing.size() != before;) {
         before = missing.size();
         for (const auto* const one : std::exchange(missing, {})) {
@@ -276,7 +276,7 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
                                           in_quotes(name.first), version.id, added.error().detail);
             if (added.error().code != ErrorCode::would_block)
                 co_return fail(ErrorCode::invalid_request, std::move(why));
-            if (missing.empty()) first_refusal = std::move(why);
+            if (missing.empty()) first_error = std::move(why);
             missing.push_back(one);
         }
     }
@@ -285,7 +285,7 @@ Task<Status> SchemaImport::add_missing(const Versions& source) {
         differences_["refused"] = {
             fmt::format("this registry cannot hold {} version(s) of the source's, so records that "
                         "name them cannot be decoded here; first: {}",
-                        missing.size(), first_refusal),
+                        missing.size(), first_error),
             "keep using the source's registry for these subjects", true};
     co_return Status();
 }

@@ -119,8 +119,8 @@ Task<Result<std::string>> SourceRegistry::get_once(std::string target) {
 
 Task<Result<std::string>> SourceRegistry::get(std::string target) {
     constexpr int kMaxThrottles = 5;
-    if (!login_.registry.refusal.empty())
-        co_return fail(ErrorCode::invalid_config, login_.registry.refusal);
+    if (!login_.registry.error.empty())
+        co_return fail(ErrorCode::invalid_config, login_.registry.error);
     Runtime& runtime = services_.ports.runtime;
     size_t untried = urls_.size() - 1;
     bool may_renew = login_.registry.oauth != nullptr;
