@@ -188,10 +188,10 @@ class Registries(Sources):
         wait_for(plain, "t", log_end=2)
         for said in (created, notes(plain)):
             self.assertIn("are not imported, because this cluster has no registry", said)
-        self.assertIn("schema.registry.listener", failure(plain, f"mirror alter m --set {self.url}"))
+        self.assertIn("registry.listener", failure(plain, f"mirror alter m --source-config {file} --set {self.url}"))
         with_listeners(plain).restart("stop")
         do(plain, f"mirror alter m --source-config {file}")
-        wait_until(lambda: plain.registry("GET /subjects") == ["s"])
+        wait_until(lambda: plain.registry("GET /subjects") == [":.staging:s", "s"])
         self.assertNotIn("are not imported", notes(plain))
         # Nor does a second mirror with that file fail.
         second = cli(plain, "mirror", "create", "n", "--source-config", str(file), "--set", "topics.include=none")
