@@ -487,16 +487,36 @@ private:
             co_await rest();
         }
     }
-    /// A leader that is cut off deletes records on request, and the copy follows it. The next leader
-    /// has them still.
-    Task<Status> make_source_forget_deletion() {
-        const std::string topic = "trimmed";
+    /// It returns when the copy has the record.
+    Task<Status> append_to_trimmed() {
         Producer producer(source_, {});
-        CO_TRY(const Offset last, co_await append(producer, topic));
-        written_[topic][last] = {"", std::to_string(serial_)};
-        CO_TRY_STATUS(co_await await_copy(source_, copy_, topic));
-        deleted_ends_[topic] = last + 1;
-        co_return co_await sites_.delete_at_isolated_leader(topic, last + 1);
+        CO_TRY(const Offset last, co_await append(producer, "trimmed"));
+        written_["trimmed"][last] = {"", std::to_string(serial_)};
+        CO_TRY_STATUS(co_await await_copy(source_, copy_, "trimmed"));
+        co_return Status();
+    }
+    /// A source without log start offsets in its responses is not followed.
+    Task<Status> check_later_start() {
+        CO_TRY_STATUS(co_await append_to_trimmed());
+        CO_TRY(const Offset ours, co_await offset_of(copy_, "trimmed", client::kLogStart));
+        CO_TRY(const Offset theirs, co_await offset_of(source_, "trimmed", client::kLogStart));
+        if (ours <= theirs) co_return Status();
+        sites_.world.note("the copy of trimmed starts later than the source");
+        co_return co_await check_promotion_refused("trimmed");
+    }
+    /// A leader that is cut off deletes records on request, and the copy follows it. Then it dies,
+    /// and its successor still has them.
+    void make_source_forget_deletion() {
+        sites_.finish(append_to_trimmed(), "writing what the source will delete");
+        const Offset end = deleted_ends_["trimmed"] = written_["trimmed"].rbegin()->first + 1;
+        size_t leader = 0;
+        sites_.finish(sites_.delete_at_isolated_leader("trimmed", end, leader),
+                      "deleting at an isolated leader");
+        sites_.wait(2s);
+        sites_.node(Site::source, leader).kill();
+        sites_.finish(check_later_start(), "comparing the log starts");
+        sites_.node(Site::source, leader).start();
+        sites_.settle();
     }
     Task<Status> compare_others() {
         CO_TRY_STATUS(co_await await_full_isrs());
@@ -514,7 +534,6 @@ private:
             CO_TRY(const Offset start, co_await offset_of(copy_, topic, client::kLogStart));
             if (!theirs.empty() && theirs.begin()->first < start) {
                 expect(start <= deleted_ends_[topic], 3, topic + " has deleted records by itself");
-                sites_.world.note("the copy of " + topic + " starts later than the source");
                 CO_TRY_STATUS(co_await check_promotion_refused(topic));
                 theirs.erase(theirs.begin(), theirs.lower_bound(start));
             }
@@ -613,11 +632,10 @@ private:
         sites_.settle();
         sites_.finish(compare_pipeline(5), "reading the pipeline");
         sites_.finish(check_promoted_offset(), "reading the offsets");
-        sites_.finish(make_source_forget_deletion(), "deleting at an isolated leader");
-        sites_.settle();
         sites_.finish(compare_others(), "reading the other topics");
         sites_.finish(write_after_switch(), "writing to the destination");
         sites_.finish(go_back(), "the way back");
+        make_source_forget_deletion();
     }
 
     Task<Status> check_nothing_follows() {

@@ -143,12 +143,13 @@ void MirrorSites::isolate_source_node(size_t index, Duration span) {
     strike_network({"isolation", Site::source, index, span});
 }
 
-Task<Status> MirrorSites::delete_at_isolated_leader(std::string topic, Offset end) {
+Task<Status> MirrorSites::delete_at_isolated_leader(std::string topic, Offset end, size_t& index) {
     client::Client& client = new_client(Site::source);
     const Instant deadline = client.runtime().now() + 10s;
     CO_TRY(client::Connection* const connection, co_await client.leader(topic, 0, deadline));
     CO_TRY(const auto known, co_await client.topic(topic, false, deadline));
-    isolate_source_node(static_cast<size_t>(known.leaders.at(0).value() - 1), 15s);
+    index = static_cast<size_t>(known.leaders.at(0).value() - 1);
+    isolate_source_node(index, 5s);
     protocol::DeleteRecordsRequest request;
     request.topics.push_back({topic, {{0, end.value()}}});
     // It times out, because no follower learns of it.

@@ -46,8 +46,9 @@ public:
     void provoke_unclean_election(Site site);
     /// From the other nodes of the source. Clients and the destination still reach it.
     void isolate_source_node(size_t index, Duration span);
-    /// Isolates the source's leader of partition 0 for 15 s, and has it delete the records below `end`.
-    Task<Status> delete_at_isolated_leader(std::string topic, Offset end);
+    /// Isolates the source's leader of partition 0 for 5 s, and has it delete the records below `end`.
+    /// `index` gets its index.
+    Task<Status> delete_at_isolated_leader(std::string topic, Offset end, size_t& index);
     /// Between one node of the destination and the whole source.
     void cut_off(size_t index, Duration span);
     /// Waits until the faults have ended and all nodes serve.
