@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/coordinator_topics.h"
+#include "base/settings/backup.h"
 #include "base/settings/logs.h"
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
@@ -122,8 +123,9 @@ replication::PartitionConfig partition_config(const Settings& settings,
     config.log.preallocate = topic_flag(settings, overrides, topic_setting::kPreallocate);
     add_cleanup(config.log, settings, overrides);
     add_tiering(config.log, settings, overrides);
-    if ((config.log.tiering.is_enabled || config.log.compacts) &&
-        settings.flag(setting::kOttlaRemoteRetentionPaused))
+    if (settings.flag(setting::kOttlaRemoteRetentionPaused) &&
+        (config.log.tiering.is_enabled || config.log.compacts ||
+         settings.find(setting::kOttlaBackupContinuous) == "all"))
         config.log.retention_ms = config.log.retention_bytes = -1;
     config.rules.compacted = config.log.compacts;
     config.rules.max_message_bytes = static_cast<size_t>(number(topic_setting::kMaxMessageBytes));

@@ -74,6 +74,9 @@ public:
     /// In any state, in this shard's share.
     virtual Task<bool> has_segments(Uuid topic) = 0;
     virtual Task<StoreUse> store_use() = 0;
+    /// Counts an upload of the backup against the node's quota, and returns how long that is then exceeded.
+    /// On the first shard.
+    virtual Duration charge_upload(uint64_t bytes) = 0;
     /// Makes `StoreUse::is_claimed` true for good.
     virtual Task<Status> record_claim() = 0;
 

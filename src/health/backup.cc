@@ -10,7 +10,9 @@
 
 namespace ottla::health {
 
-std::vector<Condition> backup_conditions(const Metrics& metrics, bool is_rehearsal) {
+std::vector<Condition> backup_conditions(const Metrics& metrics,
+                                         bool is_rehearsal,
+                                         const ExcludedTopics& excluded) {
     if (is_rehearsal)
         return {{.kind = "storage",
                  .text = "this cluster is a rehearsal, so it uploads nothing and has no backup",
@@ -29,9 +31,13 @@ std::vector<Condition> backup_conditions(const Metrics& metrics, bool is_rehears
         "the newest restore point is {} s old, and the oldest record that it lacks {} s",
         max_of("ottla_backup_point_age_seconds"), lag);
     if (max_of("ottla_backup_points") == 0) found.front().text = "no restore point is known yet";
+    for (const auto& [reason, topics] : excluded) {
+        found.front().text += fmt::format("; because of {}, it leaves out {} topic(s): {}", reason,
+                                          topics.count, topics.text());
+    }
     if (max_of("ottla_remote_retention_paused") != 0) {
         found.push_back({.kind = "storage",
-                         .text = "the retention of tiered and compacted topics is paused",
+                         .text = "the retention of the topics in the backup is paused",
                          .advice = "check each topic's retention, and run `ottla config alter "
                                    "brokers --set ottla.remote.retention.paused=false`"});
     }

@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "base/listener_settings.h"
+#include "base/settings/backup.h"
 #include "base/settings/logs.h"
+#include "metadata/backup.h"
 #include "metadata/balancer_state.h"
 #include "metadata/trash.h"
 
@@ -96,6 +98,11 @@ EffectiveSettings EffectiveSettings::at(const MetadataImage& image) const {
         (void)next.merged_.set(setting::kOttlaTrashRetentionMs.name, *retention,
                                Settings::Source::default_value);
     }
+    if (const std::string* const topics =
+            image.config_value(ResourceType::topic, kBackupResource, kBackupDefaultContinuous)) {
+        (void)next.merged_.set(setting::kOttlaBackupContinuous.name, *topics,
+                               Settings::Source::default_value);
+    }
     next.take(Scope::all_brokers, image.config(ResourceType::broker, ""),
               dynamic(Scope::all_brokers));
     next.take(Scope::this_broker, image.config(ResourceType::broker, fmt::to_string(self_.value())),
@@ -109,6 +116,7 @@ EffectiveSettings EffectiveSettings::at(const MetadataImage& image) const {
 bool EffectiveSettings::are_touched_by(const std::set<ConfigResource>& changed) const {
     return changed.contains({ResourceType::broker, ""}) ||
            changed.contains({ResourceType::topic, std::string(kTrashDefaults)}) ||
+           changed.contains({ResourceType::topic, std::string(kBackupResource)}) ||
            changed.contains({ResourceType::broker, fmt::to_string(self_.value())});
 }
 

@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/printable.h"
+#include "metadata/backup.h"
 
 namespace ottla::metadata {
 
@@ -50,13 +52,15 @@ BrokerId first_node_below(const MetadataImage& image, int16_t level) {
 Status check_extension_setting(const MetadataImage& image, std::string_view name) {
     const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
     if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return {};
-    const bool is_protection = name == "ottla.deletion.protection";
-    const BrokerId node = first_node_below(image, is_protection ? kTrashLevel : 0);
+    std::pair<int16_t, std::string_view> since{0, "0.3"};
+    if (name == "ottla.deletion.protection") since = {kTrashLevel, "0.4"};
+    if (name == "ottla.backup.enable") since = {kContinuousBackupLevel, "0.5"};
+    const BrokerId node = first_node_below(image, since.first);
     if (node == kNoBroker) return {};
     return fail(ErrorCode::invalid_config,
                 fmt::format("{} needs Ottla {} or later on every node, but node {} runs Kafka or "
                             "an older version: upgrade or unregister it",
-                            name, is_protection ? "0.4" : "0.3", node.value()));
+                            name, since.second, node.value()));
 }
 
 std::string find_extension_setting(const MetadataImage& image) {

@@ -43,6 +43,7 @@ void fuzz_remote_objects(std::span<const std::byte> input) {
         CHECK(remote::decode_point(remote::encode_point(*point)).has_value(),
               "a point round-trips");
     (void)remote::decode_report(head);
+    (void)remote::decode_part_list(head, 1);
     GrowingBuffer pack;
     pack.append(head.span());
     store_be(pack.extend(sizeof(uint32_t)), static_cast<uint32_t>(head.size()));

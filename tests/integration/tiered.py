@@ -10,7 +10,7 @@ from local_cluster import LocalCluster, ask, wait_until
 from messages import Connection
 
 LOG_END, LOG_START, LOCAL_START, LAST_UPLOADED, FIRST_NOT_UPLOADED = -1, -2, -4, -5, -6
-FAST = [
+CONTINUOUS = [
     "remote.log.manager.task.interval.ms=200",
     "log.retention.check.interval.ms=200",
     "rlmm.config.remote.log.metadata.topic.num.partitions=3",
@@ -19,14 +19,16 @@ FAST = [
     "share.coordinator.state.topic.num.partitions=1",
     "group.initial.rebalance.delay.ms=0",
 ]
+# For the tests of remote segments, of which a tail would hide the loss.
+FAST = [*CONTINUOUS, "ottla.backup.continuous=off"]
 # Every record soon leaves the disks.
 TIERED = ["remote.storage.enable=true", "retention.ms=-1", "local.retention.ms=1", "segment.bytes=1048576"]
 
 
-def three_nodes(*settings, kind=LocalCluster):
+def three_nodes(*settings, kind=LocalCluster, base=FAST):
     cluster = kind()
     for node in cluster.nodes:
-        node.overrides += [*FAST, *settings]
+        node.overrides += [*base, *settings]
     return cluster
 
 

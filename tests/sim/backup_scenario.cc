@@ -4,8 +4,9 @@
 // that keeps nothing. The cluster itself loses all disks, runs from old ones, or gets a wrong retention.
 //
 // Invariants: a record that has had time to reach the backup goes only by a recorded decision. So a restore
-// brings it back at its offset or stops with an error, and after a crash it does not stop. A purge leaves
-// no byte of its topic.
+// brings it back at its offset or stops with an error, and after a crash it does not stop. With the default
+// interval, that time is 30 s for every topic, and 60 s across a failover. No aborted record comes back.
+// A purge leaves no byte of its topic.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,8 +31,9 @@ using namespace std::chrono_literals;
 
 constexpr int32_t kDrillNode = 9;
 constexpr Duration kBackupRetention = 40s;
-constexpr std::array<const char*, 4> kBackupTopics = {"archive", "table", "purged-archive",
-                                                      "purged-table"};
+/// An archive is tiered and uploads each record at once, whereas "tiered" closes no segment. A stream is plain.
+constexpr std::array kBackupTopics = {"archive",        "table",        "stream",       "tiered",
+                                      "purged-archive", "purged-table", "purged-stream"};
 
 /// By topic and offset.
 using Contents = std::map<std::string, std::map<Offset, std::string>>;
@@ -56,6 +58,7 @@ public:
 
     ScenarioOutcome run() {
         found_cluster();
+        if (random_.below(2) == 0) restore_while_busy();
         for (uint64_t rounds = random_.between(1, 3); rounds > 0 && failure_.empty(); --rounds) {
             work(random_.between(4, 20));
             settle();
@@ -79,6 +82,8 @@ private:
         node.set("controller.quorum.voters", voters);
         node.set("remote.log.manager.task.interval.ms", "1000");
         node.set("rlmm.config.remote.log.metadata.topic.num.partitions", "2");
+        node.set("offsets.topic.num.partitions", "2");
+        node.set("transaction.state.log.num.partitions", "1");
         node.set("log.cleaner.backoff.ms", "2000");
         node.set("replica.lag.time.max.ms", "5000");
     }
@@ -141,6 +146,8 @@ private:
                                   static_cast<int16_t>(nodes_.size()),
                                   {},
                                   {{"cleanup.policy", "compact"}, {"segment.ms", "3000"}}});
+        if (topic.ends_with("stream")) request.topics[0].configs = {{"segment.ms", "3000"}};
+        if (topic == "tiered") request.topics[0].configs = {{"remote.storage.enable", "true"}};
         if (topic.ends_with("archive"))
             request.topics[0].configs = {{"remote.storage.enable", "true"},
                                          {"local.retention.ms", "1"}};
@@ -156,6 +163,16 @@ private:
         CO_TRY_STATUS(co_await connection->call(std::move(request), deadline()));
         co_return Status();
     }
+    /// An empty value gives the nodes their own again.
+    Task<Status> set_interval(client::Client& client, std::string value) {
+        protocol::IncrementalAlterConfigsRequest request;
+        request.resources.push_back(
+            {4, "", {{"ottla.backup.interval.ms", static_cast<int8_t>(value.empty()), value}}});
+        CO_TRY(client::Connection * connection, co_await client.any(deadline()));
+        CO_TRY(const auto response, co_await connection->call(std::move(request), deadline()));
+        co_return response.responses.at(0).error_code == 0 ? Status()
+                                                           : fail(ErrorCode::invalid_request);
+    }
     Task<Status> purge(client::Client& client, std::string topic) {
         protocol::DeleteTopicsRequest request;
         request.topics.emplace_back().name = topic;
@@ -170,12 +187,35 @@ private:
     Task<Status> produce(client::Client& client, std::string topic) {
         CO_TRY_STATUS(co_await client.topic(topic, false, deadline()));
         const std::string value = fmt::format("<{} {}>", topic, ++serial_);
-        const uint64_t padding = random_.below(10) == 0 ? 80'000 : 500;
+        const uint64_t padding = random_.below(topic == "stream" ? 2 : 10) == 0 ? 80'000 : 500;
         client::Producer producer(client, {.request_timeout = 2s});
         std::vector<client::RecordToSend> records{{value, value},
                                                   {"padding", std::string(padding, 'x')}};
         CO_TRY(const Offset offset, co_await producer.append(topic, 0, records, deadline()));
+        note_written(topic, offset, value);
+        co_return Status();
+    }
+    void note_written(const std::string& topic, Offset offset, const std::string& value) {
         written_[topic][offset] = value;
+        written_at_[value] = world_.now();
+    }
+    /// `commit_transaction` aborts it, since it has the same id.
+    Task<Status> leave_transaction_open(client::Client& client, std::string topic) {
+        CO_TRY_STATUS(co_await client.topic(topic, false, deadline()));
+        client::Producer producer(client, {.request_timeout = 2s, .transactional_id = "aborts"});
+        std::vector<client::RecordToSend> records{{"aborted", "aborted"}};
+        CO_TRY_STATUS(co_await producer.append(topic, 0, records, deadline()));
+        co_return Status();
+    }
+    Task<Status> commit_transaction(client::Client& client, std::string id) {
+        const std::string topic = any_topic();
+        CO_TRY_STATUS(co_await client.topic(topic, false, deadline()));
+        client::Producer producer(client, {.request_timeout = 2s, .transactional_id = id});
+        const std::string value = fmt::format("<{} {}>", topic, ++serial_);
+        std::vector<client::RecordToSend> records{{value, value}};
+        CO_TRY(const Offset offset, co_await producer.append(topic, 0, records, deadline()));
+        CO_TRY_STATUS(co_await producer.commit(deadline()));
+        note_written(topic, offset, value);
         co_return Status();
     }
     Task<Status> read(client::Client& client, std::string topic) {
@@ -183,6 +223,8 @@ private:
         CO_TRY(const auto ends,
                co_await client::offsets_at(client, partition, client::kLogEnd, deadline()));
         client::Consumer consumer(client, topic);
+        // Only remote segments have aborted records.
+        if (topic.ends_with("archive")) consumer.set_isolation(client::Isolation::read_committed);
         CO_TRY_STATUS(co_await consumer.start(client::StartAt::earliest, deadline()));
         for (const Instant end = deadline() + 60s;
              consumer.positions().at(0) < ends.begin()->second;) {
@@ -196,6 +238,7 @@ private:
         co_return Status();
     }
 
+    const char* any_topic() { return kBackupTopics.at(random_.below(kBackupTopics.size())); }
     void work(uint64_t steps) {
         for (; steps > 0; --steps) {
             const uint64_t what = random_.below(16);
@@ -204,7 +247,7 @@ private:
                 store_.faults = {
                     .slow = 50'000, .refused = 50'000, .lost = 10'000, .garbled = 50'000};
             if (what == 2) store_.faults = {};
-            (void)attempt(&BackupRun::produce, kBackupTopics.at(random_.below(4)), brokers_);
+            (void)attempt(&BackupRun::produce, any_topic(), brokers_);
             wait(std::chrono::milliseconds(random_.between(1, 800)));
         }
     }
@@ -222,6 +265,11 @@ private:
         found_.clear();
         for (const char* const topic : kBackupTopics) {
             if (saved_.contains(topic)) insist(&BackupRun::read, topic, brokers);
+            for (const auto& [offset, value] : found_[topic]) {
+                if (value == "aborted")
+                    violate(fmt::format("transactions: {} has an aborted record at offset {}",
+                                        topic, offset.value()));
+            }
             for (const auto& [offset, value] : written_[topic]) {
                 const auto found = found_[topic].find(offset);
                 const bool was_saved = saved_.contains(topic) && saved_.at(topic).contains(offset);
@@ -263,6 +311,33 @@ private:
         }
         const Status restored = drill({});
         if (!restored) world_.note("operator: the copy is refused: " + restored.error().detail);
+    }
+    /// The bound on the loss, with a store that keeps up.
+    void restore_while_busy() {
+        const uint64_t rate = std::exchange(store_.bytes_per_second, 1'000'000);
+        insist(&BackupRun::set_interval, "20000", brokers_);
+        const Duration end = world_.now() + std::chrono::seconds(random_.between(35, 80));
+        Duration max_loss = 30s;
+        while (world_.now() < end) {
+            if (nodes_.size() > 1 && max_loss == 30s && random_.below(100) == 0) {
+                nodes_[random_.below(nodes_.size())].cut_power();
+                max_loss = 60s;
+            }
+            (void)attempt(&BackupRun::produce, any_topic(), brokers_);
+            if (random_.below(10) == 0) {
+                (void)attempt(&BackupRun::leave_transaction_open, any_topic(), brokers_);
+                insist(&BackupRun::commit_transaction, "aborts", brokers_);
+            }
+            wait(std::chrono::milliseconds(random_.between(1, 1000)));
+        }
+        for (const auto& [topic, values] : written_) {
+            for (const auto& [offset, value] : values) {
+                if (world_.now() - written_at_.at(value) > max_loss) saved_[topic][offset] = value;
+            }
+        }
+        restore_from_copy(false);
+        insist(&BackupRun::set_interval, "", brokers_);
+        store_.bytes_per_second = rate;
     }
     void lose_all_disks() {
         for (RecoveryNode& node : nodes_) node.cut_power();
@@ -311,12 +386,23 @@ private:
         // The shared packs are read and written again, and that has to end well before they expire.
         store_.bytes_per_second = 1'000'000;
         const WallTime before = laptop_.runtime(0).wall_time();
-        for (const char* const topic : {"purged-archive", "purged-table"})
+        for (const char* const topic : {"purged-archive", "purged-table", "purged-stream"})
             insist(&BackupRun::purge, topic, brokers_);
         wait(kBackupRetention / 2);
         expect_no_object_with("<purged-");
         copy_.objects = store_.objects;
         expect_success(drill({.at = before}));
+    }
+    /// The last packs of a process that has died stay for an hour, since no report may come to drop them.
+    [[nodiscard]] bool is_left_over(const std::string& key) const {
+        const auto pack = remote::backup_name(key);
+        if (!pack) return false;
+        return std::ranges::none_of(store_.objects, [&pack](const auto& other) {
+            const auto name = remote::backup_name(other.first);
+            return other.first.starts_with(remote::kReportsFolder) && name &&
+                   (name->generation > pack->generation ||
+                    (name->writer == pack->writer && name->serial > pack->serial));
+        });
     }
     /// An upload that has failed or was cut off may leave an orphan, but has no manifest.
     void expect_no_object_with(std::string_view text) {
@@ -324,7 +410,8 @@ private:
             const bool counts =
                 key.starts_with(".ottla/") ||
                 store_.objects.contains(key.substr(0, key.rfind('.')) + ".rsm-manifest");
-            if (counts && object.bytes.text().contains(text))
+            if (counts && object.bytes.text().contains(text) &&
+                (text == "<purged-" || !is_left_over(key)))
                 violate(fmt::format("liveness: {} still has a record {}", key, text));
         }
     }
@@ -342,6 +429,8 @@ private:
     /// Those that have had time to reach the backup.
     Contents saved_;
     Contents found_;
+    /// By value.
+    std::map<std::string, Duration> written_at_;
     uint64_t serial_ = 0;
     std::string failure_;
 };

@@ -28,7 +28,7 @@ Result<RecordValue> cut_commit(const RestorePlan& plan,
     const RestoredPartition* const partition =
         plan.find(plan.image.topic(key.topic), key.partition);
     if (partition == nullptr) return std::nullopt;
-    commit.value.offset = std::min(commit.value.offset, partition->head.end.value());
+    commit.value.offset = std::min(commit.value.offset, partition->end().value());
     if constexpr (requires { commit.value.leader_epoch; })
         commit.value.leader_epoch = kNoLeaderEpoch.value();
     // Without members, offsets expire by this time, although they may have been in use until the end.
@@ -44,7 +44,7 @@ Result<RecordValue> cut_share_state(const RestorePlan& plan,
     TRY(auto state, protocol::decode_record_value<Value>(value_bytes));
     const RestoredPartition* const partition =
         plan.find(plan.image.topic(key.topic_id), key.partition);
-    const int64_t end = partition == nullptr ? 0 : partition->head.end.value();
+    const int64_t end = partition == nullptr ? 0 : partition->end().value();
     Value cut = state.value;
     cut.start_offset = std::min(cut.start_offset, end);
     std::erase_if(cut.state_batches,

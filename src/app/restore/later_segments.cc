@@ -13,6 +13,7 @@
 #include "features/tiering/state/decisions.h"
 #include "metadata/trash.h"
 #include "ottla/fan_out.h"
+#include "remote/backup/log_tail.h"
 
 namespace ottla::app::restore {
 
@@ -155,6 +156,9 @@ public:
             !is_tiered_topic(plan_, partition->name.topic)) {
             // The cluster had given up those from before the point.
             if (segment.event_time <= plan_.point.time) return {};
+            if (partition != nullptr && partition->head.tail && attach_ != Attach::all &&
+                segment.end <= partition->end())
+                return {};
             if (attach_ != Attach::all || (partition != nullptr && partition->is_copy()) ||
                 name.index.value() >= metadata::kMaxTrashPartitions)
                 return abandon(later,
@@ -210,6 +214,8 @@ private:
         if ((was_given_up && attach_ != Attach::all) ||
             segment.end <= point_ends_.emplace(partition.id(), head.end).first->second)
             return {};
+        // The tail has the same records.
+        if (attach_ == Attach::none && segment.end <= head.records_end()) return {};
         const tiering::Lineage lineage{later.epochs, segment.end};
         std::string_view why;
         if (attach_ == Attach::none) {
@@ -230,6 +236,13 @@ private:
         head.kind = remote::PartitionBackup::Kind::segments;
         head.end = segment.end;
         partition.segments.push_back(segment);
+        if (!head.tail) return {};
+        // A later epoch within the tail's offsets means that the log had gone back.
+        if (segment.epochs.back().epoch > head.tail->last_epoch) head.tail = remote::LogTail();
+        remote::trim_tail(*head.tail, head.end);
+        std::erase_if(partition.records, [&head](const remote::Extent& extent) {
+            return extent.end <= head.end || extent.end > head.tail->end;
+        });
         return {};
     }
 

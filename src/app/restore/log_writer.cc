@@ -1,10 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/restore/log_writer.h"
 
+#include <set>
+
 #include "records/batch.h"
+#include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::app::restore {
+
+std::string LogWriter::epoch_file() const {
+    return storage::join_path(folder_, storage::kLeaderEpochFile);
+}
+
+Task<Status> LogWriter::resume() {
+    constexpr uint64_t kMaxEpochFileBytes = 64U << 20U;
+    CO_TRY(const auto entries, co_await files_.list(folder_));
+    std::set<Offset> bases;
+    for (const DirectoryEntry& entry : entries) {
+        if (const auto base = storage::parse_offset_file(entry.name, storage::kLogSuffix))
+            bases.insert(*base);
+    }
+    if (bases.empty()) co_return Status();
+    const Offset last = *bases.rbegin();
+    if (bases.size() > 1) {
+        CO_TRY(const Buffer text,
+               co_await storage::read_file(files_, epoch_file(), kMaxEpochFileBytes));
+        CO_TRY(epochs_, storage::LeaderEpochs::parse(text.text()));
+        epochs_.truncate_end(last);
+        end_ = last;
+        has_closed_segments_ = true;
+    }
+    co_return co_await files_.unlink(
+        storage::join_path(folder_, storage::offset_file_name(last, storage::kLogSuffix)));
+}
+
+Task<Status> LogWriter::close_segment() {
+    if (!end_ || (segment_ && position_ == 0)) co_return Status();
+    co_return co_await roll(*end_);
+}
 
 void LogWriter::note_epoch(LeaderEpoch epoch, Offset start) {
     if (epoch > (epochs_.latest() ? epochs_.latest()->epoch : kNoLeaderEpoch))
@@ -30,16 +64,24 @@ Task<Status> LogWriter::append(Buffer batches) {
 }
 
 Task<Result<Offset>> LogWriter::finish(Offset start) {
-    if (!segment_) CO_TRY_STATUS(co_await roll(start));
-    if (end_) CO_TRY_STATUS(co_await segment_->sync());
-    CO_TRY_STATUS(co_await files_.put(storage::join_path(folder_, storage::kLeaderEpochFile),
-                                      Buffer::copy_of(epochs_.checkpoint())));
+    if (!segment_) CO_TRY_STATUS(co_await roll(end_.value_or(start)));
+    if (position_ > 0) CO_TRY_STATUS(co_await segment_->sync());
+    const Buffer epochs = Buffer::copy_of(epochs_.checkpoint());
+    Task<Status> written = has_closed_segments_
+                               ? storage::replace_file(files_, epoch_file(), epochs)
+                               : files_.put(epoch_file(), epochs);
+    CO_TRY_STATUS(co_await std::move(written));
     co_return end_.value_or(start);
 }
 
 Task<Status> LogWriter::roll(Offset base) {
     CO_TRY_STATUS(co_await flush());
-    if (segment_) CO_TRY_STATUS(co_await segment_->sync());
+    if (segment_) {
+        CO_TRY_STATUS(co_await segment_->sync());
+        CO_TRY_STATUS(co_await storage::replace_file(files_, epoch_file(),
+                                                     Buffer::copy_of(epochs_.checkpoint())));
+        has_closed_segments_ = true;
+    }
     const std::string path =
         storage::join_path(folder_, storage::offset_file_name(base, storage::kLogSuffix));
     CO_TRY(segment_,

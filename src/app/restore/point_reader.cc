@@ -2,6 +2,7 @@
 #include "app/restore/point_reader.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/printable.h"
@@ -18,6 +19,13 @@ Status note_if_damage(std::string& damage, const Status& outcome) {
     if (outcome || !remote::is_damage(outcome.error())) return outcome;
     if (damage.empty()) damage = outcome.error().detail;
     return {};
+}
+
+std::vector<remote::Extent> extents_with_batches(const RestoredPartition& partition) {
+    std::vector<remote::Extent> extents;
+    if (partition.is_copy()) extents = partition.head.extents;
+    extents.insert(extents.end(), partition.records.begin(), partition.records.end());
+    return extents;
 }
 
 }  // namespace
@@ -77,8 +85,8 @@ Task<Result<ReadPoint>> PointReader::read_and_verify(ListedPoint listed) {
     if (!found.damage.empty()) co_return found;
     std::map<std::string, std::vector<remote::Extent>> packs;
     for (const RestoredPartition& partition : found.plan->partitions) {
-        for (const remote::Extent& extent : partition.head.extents) {
-            if (partition.is_copy() && !copy_damage_.contains({extent.key, extent.position}))
+        for (const remote::Extent& extent : extents_with_batches(partition)) {
+            if (!copy_damage_.contains({extent.key, extent.position}))
                 packs[extent.key].push_back(extent);
         }
     }
@@ -87,7 +95,7 @@ Task<Result<ReadPoint>> PointReader::read_and_verify(ListedPoint listed) {
     };
     CO_TRY_STATUS(co_await fan_out(store_.runtime(), packs.size(), kParallelPacks, verify_next));
     for (const RestoredPartition& partition : found.plan->partitions) {
-        for (const remote::Extent& extent : partition.head.extents) {
+        for (const remote::Extent& extent : extents_with_batches(partition)) {
             const std::string& damage = copy_damage_[{extent.key, extent.position}];
             if (found.damage.empty() && !damage.empty())
                 found.damage = partition.label() + ": " + damage;
@@ -186,7 +194,18 @@ Task<Status> PointReader::read_partition(RestoredPartition& partition,
     CO_TRY_STATUS(note_if_damage(partition.damage, has_head));
     if (!partition.stored) co_return Status();
     partition.head = *partition.stored;
-    for (const remote::Extent& extent : partition.stored->extents) {
+    if (const auto safe = point.safe_offsets.find(partition.id());
+        safe != point.safe_offsets.end() && partition.stored == point.find(partition.id())) {
+        partition.head = *safe->second;
+        std::ranges::copy_if(partition.stored->extents, std::back_inserter(partition.records),
+                             [&](const auto& extent) { return extent.end > partition.head.end; });
+    }
+    if (partition.head.tail) CO_TRY_STATUS(co_await read_tail(partition));
+    for (const remote::Extent& extent : partition.records) {
+        if (partition.damage.empty() && !index_.has(extent))
+            partition.damage = extent.key + " is missing or cut off";
+    }
+    for (const remote::Extent& extent : partition.head.extents) {
         Status outcome;
         if (!index_.has(extent)) {
             outcome = fail(ErrorCode::not_found, extent.key + " is missing or cut off");
@@ -195,6 +214,29 @@ Task<Status> PointReader::read_partition(RestoredPartition& partition,
         }
         CO_TRY_STATUS(note_if_damage(partition.damage, outcome));
     }
+    co_return Status();
+}
+
+Task<Status> PointReader::read_tail(RestoredPartition& partition) {
+    using State = remote::PartLists::State;
+    constexpr size_t kParallelLists = 8;
+    const remote::LogTail& tail = *partition.head.tail;
+    std::vector<remote::TailPart> unread;
+    const auto note = [&](const remote::TailPart& part, State state) {
+        if (state == State::records) partition.records.push_back(part.extent);
+        if (state == State::unread_list) unread.push_back(part);
+        if (state == State::damaged_list && partition.damage.empty())
+            partition.damage = part.extent.key + " is missing or corrupt";
+    };
+    auto read_list = [&](size_t i) { return store_.read_part_list(unread[i], part_lists_); };
+    do {
+        CO_TRY_STATUS(co_await fan_out(store_.runtime(), unread.size(), kParallelLists, read_list));
+        unread.clear();
+        partition.records.clear();
+        for (const remote::TailPart& part : tail.parts)
+            part_lists_.walk(part, partition.head.end, note);
+    } while (!unread.empty());
+    partition.records.insert(partition.records.end(), tail.recent.begin(), tail.recent.end());
     co_return Status();
 }
 

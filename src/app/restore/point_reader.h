@@ -49,7 +49,7 @@ public:
     [[nodiscard]] const std::vector<ListedPoint>& points() const { return points_; }
     [[nodiscard]] const StoreIndex& index() const { return index_; }
     Task<Result<ReadPoint>> read(ListedPoint listed);
-    /// Also downloads the copies of compacted logs, each extent once, to compare their checksums.
+    /// Also downloads the copies and the tails, each extent once, to compare their checksums.
     Task<Result<ReadPoint>> read_and_verify(ListedPoint listed);
     /// Empty unless the point is held.
     Task<Result<std::string>> why_held(remote::BackupName name);
@@ -64,6 +64,7 @@ private:
     Task<Status> read_current_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_segments(RestoredPartition& partition, remote::Extent extent);
+    Task<Status> read_tail(RestoredPartition& partition);
     Task<Status> verify_pack(std::vector<remote::Extent> extents);
 
     remote::BackupStore& store_;
@@ -73,6 +74,7 @@ private:
     std::map<Uuid, WallTime> purged_;
     // Most points share these.
     std::map<remote::Extent, Buffer> lists_;
+    remote::PartLists part_lists_;
     /// By key and position; empty if the extent is intact.
     std::map<std::pair<std::string, uint32_t>, std::string> copy_damage_;
     std::map<std::string, bool> exists_elsewhere_;

@@ -14,11 +14,10 @@
 #include "base/iso_time.h"
 #include "base/printable.h"
 #include "base/settings/object_store.h"
-#include "base/settings/topic.h"
 #include "config/internal_topic_names.h"
-#include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "ottla/fan_out.h"
+#include "remote/backup/coverage.h"
 #include "remote/backup/metadata_changes.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
@@ -60,8 +59,8 @@ bool has_all_partitions(const RestorePlan& plan, const remote::PartitionBackups&
         const auto& [id, backup] = one;
         const RestoredPartition* const partition =
             plan.find(plan.image.topic(id.first), id.second.value());
-        return backup->extents.empty() ||
-               (partition != nullptr && partition->head.end > backup->log_start);
+        const bool is_empty = backup->extents.empty() && backup->records_end() == backup->end;
+        return is_empty || (partition != nullptr && partition->end() > backup->log_start);
     });
 }
 
@@ -86,20 +85,24 @@ Status keep_retention(RestorePlan& plan) {
     return {};
 }
 
+/// The setting that has brought the plain topics into the backup may have been in a file too.
+Status keep_continuous_backup(RestorePlan& plan) {
+    const auto is_plain = [](const RestoredPartition& partition) {
+        return partition.head.tail && partition.head.kind == remote::PartitionBackup::Kind::none;
+    };
+    if (std::ranges::none_of(plan.partitions, is_plain)) return {};
+    return plan.configure(metadata::ResourceType::topic, std::string(metadata::kBackupResource),
+                          {{std::string(metadata::kBackupDefaultContinuous), "all"}});
+}
+
 /// A point has even the empty partitions, so one that it lacks may have had records.
 void note_unsaved_partitions(RestorePlan& plan) {
     if (!plan.point_key.starts_with(remote::kPointsFolder)) return;
-    const Settings settings =
-        metadata::with_dynamic({}, plan.image.config(metadata::ResourceType::broker, ""));
+    const Settings settings = old_settings(plan);
     for (RestoredPartition& partition : plan.partitions) {
         const std::string& topic = partition.name.topic;
-        if (partition.stored || topic == broker::kTransactionTopic ||
-            topic == remote::kMetadataTopic)
-            continue;
-        const auto& overrides = plan.image.config(metadata::ResourceType::topic, topic);
-        if (partition.segments.empty() &&
-            (topic == broker::kShareStateTopic ||
-             topic_text(settings, overrides, topic_setting::kCleanupPolicy).contains("compact")))
+        if (partition.stored || !partition.segments.empty()) continue;
+        if (remote::coverage_of(plan.image, settings, topic).is_copied())
             partition.add_damage("its leader had not backed it up");
     }
 }
@@ -120,6 +123,7 @@ public:
         CO_TRY_STATUS(check_abandoned(plan));
         CO_TRY_STATUS(unseal_secrets(plan, password));
         CO_TRY_STATUS(keep_retention(plan));
+        CO_TRY_STATUS(keep_continuous_backup(plan));
         note_unsaved_partitions(plan);
         warn_of_later_partitions(plan);
         CO_TRY_STATUS(co_await read_share_states(plan));
@@ -255,7 +259,9 @@ private:
         }
         if (const auto wanted = wanted_.find(partition.id()); wanted != wanted_.end()) {
             note_lost_offsets(partition, wanted->second->log_start, partition.head.log_start);
-            note_lost_offsets(partition, partition.head.end, wanted->second->end);
+            if (partition.head.tail && partition.stored)
+                note_lost_offsets(partition, partition.head.end, partition.stored->end);
+            note_lost_offsets(partition, partition.end(), wanted->second->records_end());
         }
         context_.advance(1);
         co_return Status();
@@ -351,7 +357,7 @@ private:
                 plan.configure(metadata::ResourceType::broker, "",
                                {{std::string(setting::kOttlaRemoteRetentionPaused.name), "true"}}));
             co_return plan.configure(metadata::ResourceType::topic,
-                                     std::string(remote::kBackupResource),
+                                     std::string(metadata::kBackupResource),
                                      {{std::string(remote::kRehearsalKey), "true"}});
         }
         plan.last_point = points_.points().back().name;

@@ -65,7 +65,7 @@ Task<Status> list_points(remote::BackupStore& store, OutputFormat format) {
         CO_TRY(const std::string why, co_await reader.why_held(listed.name));
         int64_t offsets = 0;
         for (const auto& [id, backup] : point.partitions)
-            offsets += backup->end - backup->log_start;
+            offsets += backup->records_end() - backup->log_start;
         const Cell topics =
             point.plan ? number_cell(point.plan->image.topics.size()) : text_cell("");
         rows.rows.push_back({time_cell(listed.name.time.value()), int64_t{listed.name.generation},
@@ -108,11 +108,16 @@ void warn_of_expired_records(const RestorePlan& plan, const broker::NodeFacts& n
         node.settings, plan.image.config(metadata::ResourceType::broker, ""));
     if (settings.flag(setting::kOttlaRemoteRetentionPaused)) return;
     const auto has_expired = [&](const RestoredPartition& partition) {
-        if (partition.segments.empty()) return false;
+        if (partition.segments.empty() && partition.records.empty()) return false;
         const int64_t retention_ms = topic_number(
             settings, plan.image.config(metadata::ResourceType::topic, partition.name.topic),
             topic_setting::kRetentionMs);
-        const WallTime time = partition.segments.front().max_timestamp;
+        if (partition.is_copy()) return false;
+        const WallTime time = partition.segments.empty()
+                                  ? remote::backup_name(partition.records.front().key)
+                                        .value_or(remote::BackupName{.time = kNoTimestamp})
+                                        .time
+                                  : partition.segments.front().max_timestamp;
         return retention_ms >= 0 && time >= WallTime{0} &&
                now.value() - time.value() > retention_ms;
     };
@@ -130,6 +135,7 @@ void print_outcome(const RestorePlan& plan,
                    const RestoreRequest& request) {
     print(render(report_of(plan), request.format));
     notice("the restore point is that of " + format_date_time(plan.point.time));
+    for (const std::string& line : excluded_topics(plan)) notice(line);
     if (plan.lost_secrets > 0)
         notice(
             fmt::format("warning: {} SCRAM credential(s) and delegation token(s) are not restored, "

@@ -49,6 +49,11 @@ Task<Status> DirectoryRestorer::check_unused() {
 }
 
 Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan) {
+    std::vector<std::pair<RestoredPartition*, Directory*>> own;
+    for (RestoredPartition& partition : plan.partitions) {
+        if (std::ranges::count(partition.replicas, node_.id.value()) != 0)
+            own.emplace_back(&partition, &place(partition));
+    }
     std::vector<std::string> paths;
     for (size_t i = 0; i < directories_.size(); ++i) {
         directories_[i].id = plan.directory_id(
@@ -56,14 +61,9 @@ Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan
         CO_TRY_STATUS(co_await prepare(directories_[i], plan));
         paths.push_back(directories_[i].path);
     }
-    std::vector<RestoredPartition*> own;
-    for (RestoredPartition& partition : plan.partitions) {
-        if (std::ranges::count(partition.replicas, node_.id.value()) != 0)
-            own.push_back(&partition);
-    }
     context.begin_phase("writing this node's replicas", own.size());
     LogRestorer logs(context, plan);
-    auto write_one = [&](size_t i) { return write_log(logs, *own[i]); };
+    auto write_one = [&](size_t i) { return write_log(logs, *own[i].first, *own[i].second); };
     CO_TRY_STATUS(
         co_await fan_out(context.store().runtime(), own.size(), kParallelLogs, write_one));
     CO_TRY_STATUS(co_await write_quorum(plan));
@@ -92,23 +92,41 @@ Task<Status> DirectoryRestorer::commit() {
 }
 
 Task<Status> DirectoryRestorer::prepare(const Directory& directory, const RestorePlan& plan) {
-    const storage::MetaProperties meta{plan.cluster_id, node_.id, directory.id};
-    CO_TRY_STATUS(co_await write_text(directory.path, kRestoringFile, storage::to_text(meta)));
+    constexpr uint64_t kMaxMetaBytes = 4096;
+    const std::string meta =
+        storage::to_text(storage::MetaProperties{plan.cluster_id, node_.id, directory.id});
+    // The directory's id is a hash of the plan.
+    const auto earlier = co_await storage::read_file(
+        files_, storage::join_path(directory.path, kRestoringFile), kMaxMetaBytes);
+    const bool is_same_plan = earlier && earlier->text() == meta;
     CO_TRY(const auto entries, co_await files_.list(directory.path));
     for (const DirectoryEntry& entry : entries) {
-        if (entry.is_directory && storage::tells_of_logs(entry))
+        if (entry.is_directory && storage::tells_of_logs(entry) &&
+            !(is_same_plan && directory.resumable.contains(entry.name)))
             CO_TRY_STATUS(co_await storage::remove_log_directory(
                 files_, storage::join_path(directory.path, entry.name)));
     }
-    co_return Status();
+    // Only now, so that no log of another plan is taken for one of this.
+    CO_TRY_STATUS(co_await files_.sync_directory(directory.path));
+    co_return co_await write_text(directory.path, kRestoringFile, meta);
 }
 
-Task<Status> DirectoryRestorer::write_log(LogRestorer& logs, RestoredPartition& partition) {
+DirectoryRestorer::Directory& DirectoryRestorer::place(const RestoredPartition& partition) {
     // An empty log will grow, so it counts too.
     constexpr uint64_t kBaseLoad = 1U << 30U;
     Directory& directory = *std::ranges::min_element(std::span(directories_).subspan(first_data_),
                                                      {}, &Directory::load);
     directory.load += kBaseLoad + partition.head.content_bytes();
+    for (const remote::Extent& extent : partition.records) directory.load += extent.size;
+    if (partition.head.tail)
+        directory.resumable.insert(
+            storage::log_directory_name({partition.name.topic, partition.name.index}));
+    return directory;
+}
+
+Task<Status> DirectoryRestorer::write_log(LogRestorer& logs,
+                                          RestoredPartition& partition,
+                                          Directory& directory) {
     const TopicPartition name{partition.name.topic, partition.name.index};
     CO_TRY(
         directory.ends[name],

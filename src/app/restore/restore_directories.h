@@ -3,9 +3,11 @@
 //
 // Invariant: a directory's meta.properties has a temporary name until everything is durable, and that of the metadata directory
 // is renamed last. So a node never starts on half a restore, and a repeated restore deletes only what an interrupted one wrote.
+// If that had the same plan, its downloads of tails are continued.
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,12 +37,15 @@ private:
         std::string path;
         Uuid id{};
         uint64_t load = 0;
+        /// The folders of its partitions that have a tail.
+        std::set<std::string> resumable{};
         storage::OffsetCheckpoint starts{};
         storage::OffsetCheckpoint ends{};
     };
 
     Task<Status> prepare(const Directory& directory, const RestorePlan& plan);
-    Task<Status> write_log(LogRestorer& logs, RestoredPartition& partition);
+    Directory& place(const RestoredPartition& partition);
+    Task<Status> write_log(LogRestorer& logs, RestoredPartition& partition, Directory& directory);
     Task<Status> write_quorum(const RestorePlan& plan);
     Task<Status> write_text(std::string folder, std::string_view name, std::string text);
 

@@ -2,7 +2,10 @@
 // LogRestorer: the local log of each kind of partition. All replicas get the same bytes, so all start in sync.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,17 +21,25 @@ class LogRestorer {
 public:
     LogRestorer(RestoreContext& context, const RestorePlan& plan);
 
-    /// Creates `folder`, and returns the log end.
+    /// Creates `folder`, or continues the download of a tail in it. Returns the log end.
     Task<Result<Offset>> write(RestoredPartition& partition, FileSystem& files, std::string folder);
-    /// Downloads and verifies a copied log, without writing it.
+    /// Downloads and verifies a copy or a tail, without writing it.
     Task<Status> verify(RestoredPartition& partition);
 
 private:
     Task<Status> end_transactions(const RestoredPartition& partition, LogWriter& log);
     Task<Status> write_events(const RestoredPartition& partition, LogWriter& log);
-    /// `log` may be null.
-    Task<Status> download(RestoredPartition& partition, LogWriter* log);
-    Task<Status> append_copied(const RestoredPartition& partition, Buffer batches, LogWriter& log);
+    Task<Status> write_copy(RestoredPartition& partition, LogWriter& log);
+    Task<Status> write_tail(RestoredPartition& partition, LogWriter& log);
+    /// `take` gets the batches of each extent that is intact, in their order.
+    Task<Status> download(RestoredPartition& partition,
+                          std::span<const remote::Extent> extents,
+                          std::function<Task<Status>(Buffer)> take);
+    /// `later_from`: only the batches from there on that are of no transaction.
+    Task<Status> append_copied(const RestoredPartition& partition,
+                               Buffer batches,
+                               LogWriter& log,
+                               std::optional<Offset> later_from = std::nullopt);
 
     RestoreContext& context_;
     const RestorePlan& plan_;

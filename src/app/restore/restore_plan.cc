@@ -12,6 +12,7 @@
 
 #include "base/endian.h"
 #include "base/uuid.h"
+#include "metadata/effective_settings.h"
 #include "remote/format/metadata_events.h"
 #include "security/crypto.h"
 
@@ -102,6 +103,10 @@ Uuid RestorePlan::directory_id(int32_t broker, size_t index) const {
     return hashed_id(fmt::format("{} {} {}", to_string(id), broker, index));
 }
 
+Settings old_settings(const RestorePlan& plan) {
+    return metadata::EffectiveSettings({}, kNoBroker).at(plan.image).settings();
+}
+
 std::set<int32_t> brokers_of(const metadata::MetadataImage& image) {
     std::set<int32_t> brokers;
     for (const metadata::Broker* broker : image.live_brokers()) brokers.insert(broker->id.value());
@@ -121,7 +126,7 @@ void finish_plan(RestorePlan& plan) {
     for (RestoredPartition& partition : plan.partitions) {
         const int64_t saved =
             plan.image.partition(partition.name.topic, partition.name.index)->leader_epoch.value();
-        int64_t described = partition.head.leader_epoch.value();
+        int64_t described = partition.stored ? partition.stored->leader_epoch.value() : 0;
         if (!partition.segments.empty())
             described =
                 std::max<int64_t>(described, partition.segments.back().epochs.back().epoch.value());
@@ -134,7 +139,7 @@ void finish_plan(RestorePlan& plan) {
         plan.time = std::max(plan.time, partition.head.written);
         inputs += fmt::format("{} {} {} {}\n", partition.head.written.value(),
                               partition.head.aborted.size(), partition.head.log_start.value(),
-                              partition.head.end.value());
+                              partition.end().value());
     }
     for (const controller::FirstUser& user : plan.first_users) inputs += user.name + '\n';
     plan.id = hashed_id(inputs);

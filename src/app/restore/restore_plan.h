@@ -3,6 +3,7 @@
 // options alone: no clock, no randomness. The store does not change until all brokers have started (features/backup/ownership.h).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -11,6 +12,7 @@
 
 #include "controller/scram_credentials.h"
 #include "metadata/delta.h"
+#include "ottla/settings.h"
 #include "remote/backup/heads.h"
 
 namespace ottla::app::restore {
@@ -22,8 +24,11 @@ struct RestoredPartition {
     LeaderEpoch epoch;
     /// Null if the point has nothing of this partition.
     remote::PartitionBackupPtr stored;
-    /// The same, with the start, end and aborted transactions that it comes back with.
+    /// The same, with the start, end and aborted transactions that it comes back with. Of `__consumer_offsets` it
+    /// may be an earlier one (offset_barrier.h), behind which only the commits outside transactions come back.
     remote::PartitionBackup head;
+    /// The extents with the batches of the tail, or with those later commits.
+    std::vector<remote::Extent> records;
     std::vector<remote::RemoteSegment> segments;
     Buffer producer_snapshot;
     std::string damage;
@@ -32,6 +37,10 @@ struct RestoredPartition {
 
     [[nodiscard]] bool is_copy() const {
         return head.kind == remote::PartitionBackup::Kind::batches;
+    }
+    /// The offset behind its last record.
+    [[nodiscard]] Offset end() const {
+        return is_copy() && stored ? std::max(head.end, stored->end) : head.records_end();
     }
     [[nodiscard]] remote::PartitionId id() const { return {name.topic_id, name.index}; }
     [[nodiscard]] std::string label() const {
@@ -78,6 +87,8 @@ struct RestorePlan {
     [[nodiscard]] Uuid new_topic_id(const Uuid& old) const { return old == old_id() ? id : old; }
 };
 
+/// The broker settings of the old cluster, as far as its metadata has them.
+Settings old_settings(const RestorePlan& plan);
 /// Those that were live or had a replica.
 std::set<int32_t> brokers_of(const metadata::MetadataImage& image);
 /// Places the replicas on `plan.brokers`, and computes `plan.id`.

@@ -17,6 +17,7 @@
 #include "node/directories/log_directories.h"
 #include "node/quorum/lost_metadata.h"
 #include "ottla/fan_out.h"
+#include "remote/backup/log_tail.h"
 #include "remote/backup/packs.h"
 #include "remote/backup/restore_progress.h"
 #include "remote/backup/saved_metadata.h"
@@ -87,8 +88,9 @@ Task<Status> report_last_point(remote::BackupStore& store,
     if (!last) co_return Status();
     const WallTime now = store.runtime().wall_time();
     remote::BackupReport report;
-    for (const auto& [id, stored] : last->partitions) {
-        remote::PartitionBackup backup = *stored;
+    for (const auto& [id, newest] : last->partitions) {
+        remote::PartitionBackup backup = *last->find_restorable(id);
+        backup.has_transactions = false;
         backup.writer = writer_of(next.id);
         // The other cluster's uploads do not continue the log.
         backup.history_start = std::max(now, backup.history_start);
@@ -208,7 +210,14 @@ Task<Status> StoreTakeover::write_first_report() {
     remote::BackupReport report;
     for (const RestoredPartition& partition : plan_.partitions) {
         remote::PartitionBackup backup = partition.head;
-        if (backup.kind == Kind::none && !plan_.abandoned.contains(partition.name)) continue;
+        if (backup.kind == Kind::none && !backup.tail && !plan_.abandoned.contains(partition.name))
+            continue;
+        backup.has_transactions = false;
+        // Segments were given up, so the leader copies what follows them again.
+        if (backup.tail && backup.end < partition.stored->end) {
+            backup.tail = remote::LogTail();
+            remote::trim_tail(*backup.tail, backup.end);
+        }
         backup.history_start = WallTime{std::max(plan_.time, plan_.last_upload).value() + 1};
         if (!partition.is_copy()) backup.extents.clear();
         if (!partition.segments.empty()) {

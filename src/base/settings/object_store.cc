@@ -4,6 +4,7 @@
 
 #include <span>
 
+#include "base/settings/backup.h"
 #include "base/settings/tables.h"
 
 namespace ottla::setting {
@@ -14,9 +15,13 @@ constexpr Setting kObjectStoreRows[] = {
     {kOttlaBackupCompactedEnable, boolean, "true", "", kDynamic,
      "Whether compacted topics are copied to the remote store for a restore. Committed offsets are "
      "copied in any case."},
+    {kOttlaBackupContinuous, string, kUnset, "all|tiered|off", kDynamic,
+     "Which records the backup has besides remote segments and compacted topics: those of all "
+     "topics, the ends of tiered topics, or none. The default is `all` in a cluster that Ottla 0.5 "
+     "or later has created, and otherwise `tiered`."},
     {kOttlaBackupIntervalMs, int32, kUnset, "1..", kDynamic,
-     "How often a restore point gets the new committed offsets, compacted records and remote "
-     "segments. The default is remote.log.manager.task.interval.ms."},
+     "How often a restore point gets the new records, committed offsets and remote segments. The "
+     "default is remote.log.manager.task.interval.ms, but at most 20 s."},
     {kOttlaBackupKey, password, kUnset, "", kStatic,
      "Encrypts SCRAM credentials and delegation tokens in the remote store. Without it they are "
      "not backed up. Use the same key on all nodes."},
@@ -24,8 +29,9 @@ constexpr Setting kObjectStoreRows[] = {
      "How long a restore point stays after a newer one was written, with every object that it "
      "names. The newest whole point never expires."},
     {kOttlaRemoteRetentionPaused, boolean, "false", "", kDynamic,
-     "Suspends retention.ms and retention.bytes of tiered and compacted topics, and the expiry of "
-     "restore points. A restore sets it if the backup does not have the topics' retention."},
+     "Suspends retention.ms and retention.bytes of tiered and compacted topics, of all others too "
+     "with ottla.backup.continuous=all, and the expiry of restore points. A restore sets it if the "
+     "backup does not have the topics' retention."},
     {kOttlaRemoteStorage, string, kUnset, "", kStatic,
      "Turns tiered storage on, in `s3://BUCKET/PREFIX` or in a folder that all brokers share. Set "
      "it on every node, including controllers."},

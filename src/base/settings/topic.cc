@@ -3,6 +3,7 @@
 // a row with prose is honoured here, one without is accepted and reported but changes nothing yet.
 #include "base/settings/topic.h"
 
+#include "base/settings/backup.h"
 #include "base/settings/tables.h"
 #include "base/settings/trash.h"
 
@@ -90,6 +91,10 @@ constexpr Setting kRows[] = {
      "The minimum age of a record before it can be compacted."},
     {topic_setting::kMinInsyncReplicas, int32, "1", "1..", kDynamic,
      "The minimum number of in-sync replicas for a write with acks=all to succeed."},
+    {topic_setting::kOttlaBackupEnable, boolean, "true", "", kDynamic,
+     "Whether the topic's records are copied to the backup in the remote store. The remote "
+     "segments "
+     "of a tiered topic are restored in any case."},
     {topic_setting::kOttlaDeletionProtection, boolean, "false", "", kDynamic,
      "Whether the cluster refuses to delete the topic or its records, to elect an unclean leader, "
      "and to change a topic or broker setting so that its records would go sooner."},
@@ -113,7 +118,8 @@ constexpr Setting kRows[] = {
      "A segment is uploaded at this age, or by remote.copy.lag.bytes; -1 means the local "
      "retention."},
     {topic_setting::kRemoteLogCopyDisable, boolean, "false", "", kDynamic,
-     "Stops uploads. Remote segments stay readable until retention deletes them."},
+     "Stops uploads, also those of the backup. Remote segments stay readable until retention "
+     "deletes them."},
     {topic_setting::kRemoteLogDeleteOnDisable, boolean, "false", "", kDynamic,
      "Allows remote.storage.enable to be switched off, which deletes the remote segments."},
     {topic_setting::kRemoteStorageEnable, boolean, "false", "", kDynamic,

@@ -35,15 +35,18 @@ using std::chrono::seconds;
 
 constexpr size_t kMinPackBytes = 256U << 10U;
 constexpr size_t kMaxPackBytes = 4U << 20U;
+/// With the time for a report to reach a point, a restore lacks at most 30 s.
+constexpr int64_t kMaxDefaultIntervalMs = 20'000;
 
 /// All follow from ottla.backup.interval.ms.
 struct Intervals {
     explicit Intervals(const Settings& settings)
-        : round(std::clamp<int64_t>(settings.number(settings.is_set(setting::kOttlaBackupIntervalMs)
-                                                        ? setting::kOttlaBackupIntervalMs
-                                                        : setting::kRemoteLogManagerTaskIntervalMs),
-                                    20,
-                                    INT32_MAX)) {}
+        : round(std::max<int64_t>(
+              settings.is_set(setting::kOttlaBackupIntervalMs)
+                  ? settings.number(setting::kOttlaBackupIntervalMs)
+                  : std::min(settings.number(setting::kRemoteLogManagerTaskIntervalMs),
+                             kMaxDefaultIntervalMs),
+              20)) {}
 
     milliseconds round;
     milliseconds tick = std::min<milliseconds>(round, seconds(1));
@@ -277,7 +280,8 @@ private:
     Task<Status> update_points(uint32_t generation) {
         const Intervals every = intervals();
         const Instant now = runtime().now();
-        const bool is_waiting = !writer_ && (expects_point_since_ || !point_);
+        const bool is_waiting =
+            !writer_ && (expects_point_since_ || !point_ || point_->barrier != 0);
         if (std::exchange(is_point_awaited_, false) || !listed_at_ ||
             now - *listed_at_ >= (is_waiting ? every.poll : std::min(every.round, every.probe))) {
             CO_TRY_STATUS(co_await known_.refresh(*store_));
@@ -344,7 +348,10 @@ private:
         while (!background_.is_stopped()) {
             const int64_t round = runtime().wall_time().value() / intervals().round.count();
             const bool has_schemas = co_await has_new_schemas();
-            if (has_schemas || round != last_round) {
+            // At once, so that the next round passes it even if transactions are always open.
+            if (point_ && point_->barrier != barrier_) co_await note_barrier(point_->barrier);
+            const bool is_retry_due = retry_at_ && runtime().now() >= *retry_at_;
+            if (has_schemas || round != last_round || is_retry_due) {
                 const Result<bool> has_more = co_await run_round();
                 if (!has_more) status_.report(Activity::copy, std::unexpected(has_more.error()));
                 last_round = has_more == false ? round : -1;
@@ -352,6 +359,13 @@ private:
             }
             (void)co_await background_.sleep_for(intervals().tick);
         }
+    }
+
+    Task<> note_barrier(uint64_t barrier) {
+        // After a time without transactions, this broker may have learned of it a round late.
+        if (std::exchange(barrier_, barrier) == 0) retry_at_ = runtime().now();
+        auto note = [barrier](Backup& there) { return there.partitions_.note_barrier(barrier); };
+        (void)co_await on_each_shard(note);
     }
 
     Task<bool> has_new_schemas() {
@@ -370,45 +384,89 @@ private:
             remote::is_behind(services_.metadata.image(), *point))
             co_return fail(ErrorCode::would_block);
         CO_TRY_STATUS(co_await packs_->flush(*store_));
-        const Instant end = runtime().now() + intervals().round;
+        // The leaderships may have changed.
+        if (point->barrier != 0) co_await note_barrier(point->barrier);
         CopyRound round{*point, *packs_, std::exchange(owes_report_, true)};
         auto find = [&round](Backup& there) { return there.partitions_.find_changed(round); };
-        auto copy = [&round](Backup& there) { return there.partitions_.copy(round); };
+        const Instant end = runtime().now() + intervals().round;
         bool has_more = co_await on_each_shard(find);
-        while (std::exchange(has_more, false)) {
-            for (uint32_t shard = 0; shard < router().count() && !background_.is_stopped();
-                 ++shard) {
-                const bool is_unfinished = co_await on(ShardIndex{shard}, copy);
-                has_more = has_more || is_unfinished;
-                if (packs_->is_full()) CO_TRY_STATUS(co_await packs_->flush(*store_));
-            }
+        while (has_more && !background_.is_stopped()) {
+            CO_TRY(has_more, co_await copy_on_each_shard(round));
             if (runtime().now() >= end) break;
+            if (!has_more || !round.is_over_quota) continue;
+            const bool has_schemas = co_await has_new_schemas();
+            if (has_schemas) break;
+            if (!round.has_filled_packs)
+                (void)co_await background_.sleep_for(std::clamp<Duration>(
+                    quota_free_at_ - runtime().now(), milliseconds(1), intervals().tick));
         }
         CO_TRY_STATUS(co_await packs_->flush(*store_));
         CO_TRY_STATUS(co_await write_report(round));
         owes_report_ = false;
+        retry_at_.reset();
+        if (round.is_incomplete) retry_at_ = runtime().now() + (intervals().round / 3);
         status_.report(Activity::copy, round.first_error);
         co_return has_more;
+    }
+
+    /// Returns whether copies are left.
+    Task<Result<bool>> copy_on_each_shard(CopyRound& round) {
+        auto copy = [&round](Backup& there) { return there.partitions_.copy(round); };
+        bool has_more = false;
+        round.has_filled_packs = false;
+        const uint32_t first = next_shard_;
+        for (uint32_t i = 0; i < router().count() && !background_.is_stopped(); ++i) {
+            const uint32_t shard = (first + i) % router().count();
+            apply_quota(round);
+            const bool is_unfinished = co_await on(ShardIndex{shard}, copy);
+            has_more = has_more || is_unfinished;
+            if (round.uncharged_bytes > 0) next_shard_ = shard + 1;
+            apply_quota(round);
+            if (!packs_->is_full()) continue;
+            round.has_filled_packs = true;
+            CO_TRY_STATUS(co_await packs_->flush(*store_));
+        }
+        co_return has_more;
+    }
+
+    /// The tails wait only for what they have caused, so they and the segments' uploads both advance.
+    void apply_quota(CopyRound& round) {
+        const int64_t limit =
+            services_.metadata.settings().number(setting::kRemoteLogManagerCopyMaxBytesPerSecond);
+        const bool has_changed = std::exchange(upload_limit_, limit) != limit;
+        if (has_changed || round.uncharged_bytes > 0)
+            quota_free_at_ =
+                runtime().now() + logs_.charge_upload(std::exchange(round.uncharged_bytes, 0));
+        round.has_quota = limit != INT64_MAX;
+        round.is_over_quota = runtime().now() < quota_free_at_;
     }
 
     Task<Status> write_report(const CopyRound& round) {
         remote::BackupReport report;
         report.broker = services_.node.id;
         report.retention = remote::retention_settings(services_.metadata.settings());
-        const bool has_changes = round.has_changes || report.retention != reported_retention_;
+        report.passed_barrier = barrier_;
+        auto check = [&](Backup& there) { return there.partitions_.check_barrier(report); };
+        const bool is_waiting = co_await on_each_shard(check);
+        if (is_waiting) report.passed_barrier = 0;
+        const std::pair passed(report.passed_barrier, report.leaderships);
+        const bool has_changes = round.has_changes || report.retention != reported_retention_ ||
+                                 (report.passed_barrier != 0 && passed != reported_barrier_);
         // A report can be lost, so it is repeated until a point has it.
         if (!has_changes && runtime().now() < next_repetition_) co_return Status();
         auto add = [&](Backup& there) { return there.partitions_.add_to(report, round); };
         (void)co_await on_each_shard(add);
         if (background_.is_stopped()) co_return fail(ErrorCode::cancelled);
         next_repetition_ = runtime().now() + intervals().idle;
-        if (!has_changes && report.partitions.empty()) co_return Status();
+        if (!has_changes && report.partitions.empty() && report.passed_barrier == 0)
+            co_return Status();
         auto encode = [&report] { return remote::encode_report(report); };
         Buffer bytes = co_await run_on_worker(runtime(), encode);
         const remote::BackupName name =
             packs_->next_name(round.point.name.generation, runtime().wall_time());
         CO_TRY_STATUS(co_await store_->write(remote::report_key(name), std::move(bytes)));
         reported_retention_ = std::move(report.retention);
+        reported_barrier_ = passed;
         if (!report.partitions.empty() && !expects_point_since_)
             expects_point_since_ = runtime().now();
         next_poll_ = Instant();
@@ -469,6 +527,13 @@ private:
     metadata::ConfigValues reported_retention_;
     Instant next_repetition_;
     bool owes_report_ = false;
+    /// Of a round before the next regular one.
+    std::optional<Instant> retry_at_;
+    uint64_t barrier_ = 0;
+    std::pair<uint64_t, uint64_t> reported_barrier_;
+    int64_t upload_limit_ = INT64_MAX;
+    Instant quota_free_at_;
+    uint32_t next_shard_ = 0;
     Background background_;
 };
 

@@ -2,6 +2,7 @@
 #include "features/backup/collector.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 #include <string_view>
 #include <utility>
@@ -21,8 +22,38 @@ namespace {
 
 constexpr size_t kPointReadsPerPass = 16;
 constexpr size_t kErasuresPerPass = 128;
+constexpr size_t kListReadsPerPass = 1024;
+constexpr int64_t kListedPacksPerInterval = 32'000;
+
+using ListState = remote::PartLists::State;
+
+/// No point takes it any more, nor anything that its writer makes of it.
+bool is_outdated(const remote::PartitionBackup& reported, const remote::PartitionBackup& merged) {
+    if (reported.generation != merged.generation) return reported.generation < merged.generation;
+    return reported.history_start == merged.history_start &&
+           reported.leader_epoch < merged.leader_epoch;
+}
 
 }  // namespace
+
+Collector::Reported::Reported(const Reports& reports, const remote::RestorePoint& newest) {
+    for (const auto& [writer, report] : reports) {
+        unfinished_packs.insert(report.unfinished_packs.begin(), report.unfinished_packs.end());
+        for (const auto& [id, backup] : report.partitions) {
+            const remote::PartitionBackupPtr merged = newest.find(id);
+            if (merged && is_outdated(*backup, *merged)) continue;
+            backup->for_each_extent([this](const remote::Extent& extent) {
+                extents.emplace(extent.key, extent.position);
+            });
+            std::ranges::move(remote::list_roots(*backup), std::back_inserter(roots));
+        }
+    }
+}
+
+bool Collector::Reported::names(std::string_view key) const {
+    const auto first = extents.lower_bound({key, 0});
+    return (first != extents.end() && first->first == key) || unfinished_packs.contains(key);
+}
 
 Task<> Collector::add(const remote::RestorePoint& point) {
     auto add_point = [&] {
@@ -47,7 +78,8 @@ Task<Result<bool>> Collector::run(remote::PointList& list,
                                   const remote::RestorePoint& newest,
                                   const Reports& reports,
                                   SegmentAudit audit,
-                                  WallTime now) {
+                                  WallTime now,
+                                  Duration interval) {
     auto note_audit = [&] {
         history_.set_missing_segments(audit.missing);
         return true;
@@ -66,22 +98,75 @@ Task<Result<bool>> Collector::run(remote::PointList& list,
         return true;
     };
     (void)co_await run_on_worker(store_.runtime(), note_purges);
+    auto find_reported = [&] { return Reported(reports, newest); };
+    const Reported reported = co_await run_on_worker(store_.runtime(), find_reported);
+    CO_TRY(const bool has_lists, co_await read_lists(reported));
+    if (!has_lists) co_return false;
     const Settings& settings = services_.metadata.settings();
     const int64_t retention_ms = settings.flag(setting::kOttlaRemoteRetentionPaused)
                                      ? INT64_MAX
                                      : settings.number(setting::kOttlaBackupRetentionMs);
     CO_TRY(std::vector<ObjectInfo> packs, co_await store_.list(remote::kPacksFolder));
+    pace_ = 1 + (std::ssize(packs) / kListedPacksPerInterval);
     CO_TRY_STATUS(
         co_await expire_points(list, packs, retention_ms, std::min(audit.started_at, now)));
     auto find_unused = [&] {
         CHECK(log_starts(list).has_value(), "no pack is deleted before every point was read");
         history_.keep_only(list);
-        return take_unused(packs, reports, now);
+        return take_unused(packs, reports, reported, newest.name.generation, now);
     };
     std::vector<std::string> unused = co_await run_on_worker(store_.runtime(), find_unused);
     CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
     if (may_have_heads_) CO_TRY_STATUS(co_await remove_heads(list, retention_ms, now));
-    co_return co_await erase_purged(packs);
+    advance_horizon(list, interval);
+    auto find_due = [&] { return find_erasures(packs, list, reported); };
+    const std::vector<Erasure> due = co_await run_on_worker(store_.runtime(), find_due);
+    Status first_damage;
+    auto erase = [&](size_t i) { return erase_in(due[i], first_damage); };
+    CO_TRY_STATUS(co_await fan_out(store_.runtime(), due.size(), 2, erase));
+    CO_TRY_STATUS(first_damage);
+    co_return due.size() < kErasuresPerPass;
+}
+
+std::vector<remote::TailRoot> Collector::all_roots(const Reported& reported) const {
+    std::vector<remote::TailRoot> roots = history_.roots();
+    roots.insert(roots.end(), reported.roots.begin(), reported.roots.end());
+    std::erase_if(roots, [this](const auto& root) { return is_purged(root.first.extent.key); });
+    return roots;
+}
+
+Task<Result<bool>> Collector::read_lists(const Reported& reported) {
+    for (size_t reads = 0; reads < kListReadsPerPass;) {
+        auto find_unread = [&] {
+            std::set<remote::TailPart> found;
+            const auto add_unread = [&](const remote::TailPart& part, ListState state) {
+                if (state == ListState::unread_list && reads + found.size() < kListReadsPerPass)
+                    found.insert(part);
+            };
+            for (const auto& [root, from] : all_roots(reported))
+                lists_.walk(root, from, add_unread);
+            return std::vector(found.begin(), found.end());
+        };
+        const auto unread = co_await run_on_worker(store_.runtime(), find_unread);
+        if (unread.empty()) co_return true;
+        auto read = [&](size_t i) { return store_.read_part_list(unread[i], lists_); };
+        CO_TRY_STATUS(co_await fan_out(store_.runtime(), unread.size(), 4, read));
+        reads += unread.size();
+    }
+    co_return false;
+}
+
+/// A list stands for what it names, since the leaders do not read it.
+void Collector::find_missing(const std::vector<ObjectInfo>& packs) {
+    missing_ = history_.missing(packs);
+    for (const remote::TailRoot& root : history_.roots()) {
+        lists_.walk(root.first, root.second, [&](const remote::TailPart& part, ListState state) {
+            if (state == ListState::damaged_list ||
+                !std::ranges::binary_search(packs, part.extent.key, {}, &ObjectInfo::key))
+                missing_.insert(root.first.extent.key);
+        });
+    }
+    std::erase_if(missing_, [this](const std::string& key) { return is_purged(key); });
 }
 
 Task<Result<bool>> Collector::read_points(const remote::PointList& list) {
@@ -106,8 +191,7 @@ Task<Status> Collector::expire_points(remote::PointList& list,
                                       WallTime audited_at) {
     auto decide = [&] {
         std::ranges::sort(packs, {}, &ObjectInfo::key);
-        missing_ = history_.missing(packs);
-        std::erase_if(missing_, [this](const std::string& key) { return is_purged(key); });
+        find_missing(packs);
         return history_.expired(list, missing_, retention_ms, audited_at);
     };
     const std::vector<remote::BackupName> expired =
@@ -125,53 +209,96 @@ Task<Status> Collector::expire_points(remote::PointList& list,
 
 std::vector<std::string> Collector::take_unused(std::vector<ObjectInfo>& packs,
                                                 const Reports& reports,
-                                                WallTime now) const {
-    std::set<std::string_view> reported;
-    for (const auto& [writer, report] : reports) {
-        reported.insert(report.unfinished_packs.begin(), report.unfinished_packs.end());
-        for (const auto& [id, backup] : report.partitions) {
-            for (const remote::Extent& extent : backup->extents) reported.insert(extent.key);
-        }
-    }
+                                                const Reported& reported,
+                                                uint32_t generation,
+                                                WallTime now) {
+    const std::vector<remote::TailRoot> roots = all_roots(reported);
+    std::vector<std::string_view> listed;
+    // It is unknown which objects of these topics a list names, and it may be put back.
+    std::set<std::string_view> unlisted_topics;
+    const auto note = [&](const remote::TailPart& part, ListState state) {
+        CHECK(state != ListState::unread_list, "no pack is deleted before every list was read");
+        listed.emplace_back(part.extent.key);
+        if (state == ListState::damaged_list)
+            unlisted_topics.insert(remote::key_suffix(part.extent.key));
+    };
+    for (const auto& [root, from] : roots) lists_.walk(root, from, note);
+    std::ranges::sort(listed);
+    const auto is_named = [&](const std::string& key) {
+        return history_.names(key) || reported.names(key) ||
+               std::ranges::binary_search(listed, std::string_view(key)) ||
+               unlisted_topics.contains(remote::key_suffix(key));
+    };
     std::vector<std::string> unused;
     std::erase_if(packs, [&](const ObjectInfo& pack) {
         const auto name = remote::backup_name(pack.key);
         if (!name) return true;
         const auto report = reports.find(name->writer);
         const bool is_settled =
+            name->generation < generation ||
             (report != reports.end() && report->second.name.serial > name->serial) ||
             now.value() - pack.modified.value() > kLeftoverAgeMs;
-        const bool is_unused = is_purged(pack.key) || (is_settled && !history_.names(pack.key) &&
-                                                       !reported.contains(pack.key));
+        const bool is_unused = is_purged(pack.key) || (is_settled && !is_named(pack.key));
         if (is_unused) unused.push_back(pack.key);
         return is_unused;
     });
+    lists_.keep_only(listed);
     return unused;
 }
 
-Task<Result<bool>> Collector::erase_purged(const std::vector<ObjectInfo>& packs) {
-    if (purged_.empty()) co_return true;
-    auto find_due = [&] {
-        const WallTime last = std::ranges::max(std::views::values(purged_));
-        std::vector<ObjectInfo> found;
-        for (const ObjectInfo& pack : packs) {
-            if (found.size() < kErasuresPerPass &&
-                remote::key_suffix(pack.key) == remote::kSharedPack &&
-                !erased_.contains(pack.key) &&
-                remote::backup_name(pack.key)->time.value() - kLeftoverAgeMs < last.value())
-                found.push_back(pack);
-        }
-        return found;
-    };
-    const std::vector<ObjectInfo> due = co_await run_on_worker(store_.runtime(), find_due);
-    auto erase = [&](size_t i) { return erase_in(due[i]); };
-    CO_TRY_STATUS(co_await fan_out(store_.runtime(), due.size(), 2, erase));
-    co_return due.size() < kErasuresPerPass;
+void Collector::advance_horizon(const remote::PointList& list, Duration interval) {
+    const Instant now = store_.runtime().now();
+    uint64_t oldest = UINT64_MAX;
+    for (const auto& [name, size] : list.points) {
+        if (!list.held.contains(name) || name == list.points.rbegin()->first)
+            oldest = std::min(oldest, name.serial);
+    }
+    if (now >= next_horizon_at_) {
+        horizon_ = std::exchange(next_horizon_, oldest);
+        next_horizon_at_ = now + interval;
+    }
+    // A hold may have been released.
+    horizon_ = std::min(horizon_, oldest);
 }
 
-Task<Status> Collector::erase_in(ObjectInfo pack) {
-    CO_TRY_STATUS(co_await remote::erase_in_pack(store_, pack, purged_));
-    erased_.insert(pack.key);
+std::vector<Collector::Erasure> Collector::find_erasures(const std::vector<ObjectInfo>& packs,
+                                                         const remote::PointList& list,
+                                                         const Reported& reported) {
+    std::erase_if(kept_counts_, [this](const auto& one) { return !history_.names(one.first); });
+    const WallTime purged_at =
+        purged_.empty() ? kNoTimestamp : std::ranges::max(std::views::values(purged_));
+    std::vector<Erasure> due;
+    for (const ObjectInfo& pack : packs) {
+        if (due.size() == kErasuresPerPass) break;
+        if (remote::key_suffix(pack.key) != remote::kSharedPack) continue;
+        auto kept = history_.used_positions(pack.key, list, horizon_);
+        if (reported.unfinished_packs.contains(pack.key)) kept.reset();
+        if (kept) {
+            for (auto at = reported.extents.lower_bound({pack.key, 0});
+                 at != reported.extents.end() && at->first == pack.key; ++at)
+                kept->push_back(at->second);
+            std::ranges::sort(*kept);
+            kept->erase(std::ranges::unique(*kept).begin(), kept->end());
+        }
+        const auto count = kept_counts_.find(pack.key);
+        const bool has_unused =
+            kept && (count == kept_counts_.end() || count->second > kept->size());
+        const bool may_have_purged =
+            !purged_.empty() && !erased_.contains(pack.key) &&
+            remote::backup_name(pack.key)->time.value() - kLeftoverAgeMs < purged_at.value();
+        if (has_unused || may_have_purged) due.push_back({pack, std::move(kept)});
+    }
+    return due;
+}
+
+/// A corrupt pack holds up no other.
+Task<Status> Collector::erase_in(const Erasure& erasure, Status& first_damage) {
+    const Status erased =
+        co_await remote::erase_in_pack(store_, erasure.pack, {purged_, erasure.kept});
+    if (!erased && !remote::is_damage(erased.error())) co_return erased;
+    if (first_damage) first_damage = erased;
+    if (erased && !purged_.empty()) erased_.insert(erasure.pack.key);
+    if (erased && erasure.kept) kept_counts_[erasure.pack.key] = erasure.kept->size();
     co_return Status();
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Collector: expires restore points, deletes what no point names, and erases purged topics. It runs between
+// Collector: expires restore points, deletes what no point names, and erases in the shared packs that stay
+// what no point names there, and purged topics. It runs between
 // two points of the same writer, in passes of bounded length. Tiering deletes the segments.
 //
-// Invariants: it deletes nothing before it has read every point, and a point before its packs. A pack that no
+// Invariants: it deletes nothing before it has read every point and its lists, and a point before its packs. A pack that no
 // point has named yet goes only when a later report of its writer has dropped it, or after an hour.
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "features/backup/segment_audit.h"
@@ -37,7 +39,10 @@ public:
                            const remote::RestorePoint& newest,
                            const Reports& reports,
                            SegmentAudit audit,
-                           WallTime now);
+                           WallTime now,
+                           Duration interval);
+    /// How many intervals to wait after a pass. Each lists all packs.
+    [[nodiscard]] int64_t pace() const { return pace_; }
 
     /// Nothing until it has read all these points.
     [[nodiscard]] std::optional<std::map<remote::PartitionId, Offset>> log_starts(
@@ -46,8 +51,26 @@ public:
     [[nodiscard]] const std::set<std::string>& missing_packs() const { return missing_; }
 
 private:
+    /// What the reports name that a point may still take.
+    struct Reported {
+        std::set<std::pair<std::string_view, uint32_t>> extents;
+        std::set<std::string_view> unfinished_packs;
+        std::vector<remote::TailRoot> roots;
+
+        Reported(const Reports& reports, const remote::RestorePoint& newest);
+        [[nodiscard]] bool names(std::string_view key) const;
+    };
+    struct Erasure {
+        ObjectInfo pack;
+        /// The positions that stay. Nothing: all but those of purged topics.
+        std::optional<std::vector<uint32_t>> kept;
+    };
+
     [[nodiscard]] bool is_purged(const std::string& key) const;
     Task<Result<bool>> read_points(const remote::PointList& list);
+    [[nodiscard]] std::vector<remote::TailRoot> all_roots(const Reported& reported) const;
+    Task<Result<bool>> read_lists(const Reported& reported);
+    void find_missing(const std::vector<ObjectInfo>& packs);
     Task<Status> expire_points(remote::PointList& list,
                                std::vector<ObjectInfo>& packs,
                                int64_t retention_ms,
@@ -55,9 +78,14 @@ private:
     /// Leaves the others in `packs`.
     std::vector<std::string> take_unused(std::vector<ObjectInfo>& packs,
                                          const Reports& reports,
-                                         WallTime now) const;
-    Task<Result<bool>> erase_purged(const std::vector<ObjectInfo>& packs);
-    Task<Status> erase_in(ObjectInfo pack);
+                                         const Reported& reported,
+                                         uint32_t generation,
+                                         WallTime now);
+    void advance_horizon(const remote::PointList& list, Duration interval);
+    std::vector<Erasure> find_erasures(const std::vector<ObjectInfo>& packs,
+                                       const remote::PointList& list,
+                                       const Reported& reported);
+    Task<Status> erase_in(const Erasure& erasure, Status& first_damage);
     Task<Status> remove_heads(const remote::PointList& list, int64_t retention_ms, WallTime now);
 
     const broker::Services& services_;
@@ -67,6 +95,15 @@ private:
     std::map<Uuid, WallTime> purged_;
     /// Shared packs that have none of those topics.
     std::set<std::string> erased_;
+    remote::PartLists lists_;
+    /// The serial of the oldest point, as it was at least an interval ago. A new leader may still continue
+    /// what a point that has just expired has.
+    uint64_t horizon_ = 0;
+    uint64_t next_horizon_ = 0;
+    Instant next_horizon_at_;
+    /// By shared pack: how many extents its last erasure has left.
+    std::map<std::string, size_t> kept_counts_;
+    int64_t pace_ = 1;
     bool may_have_heads_ = true;
 };
 

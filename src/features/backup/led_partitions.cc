@@ -5,12 +5,13 @@
 
 #include <algorithm>
 
-#include "base/settings/object_store.h"
 #include "base/time_slice.h"
 #include "config/topic_config.h"
 #include "metadata/extensions.h"
+#include "remote/backup/offset_barrier.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
+#include "storage/segment/producer_state.h"
 
 namespace ottla::backup {
 
@@ -40,9 +41,7 @@ LedPartitions::LedPartitions(const broker::Services& services, broker::RemoteLog
 
 bool LedPartitions::is_backed_up(replication::Partition& partition) const {
     return partition.replicas().is_leading() && !partition.log().is_offline() &&
-           (backup_kind(partition) != BackupKind::batches ||
-            broker::is_internal_topic(partition.log_name().topic) ||
-            services_.metadata.settings().flag(setting::kOttlaBackupCompactedEnable));
+           !backup_form(services_, partition).is_suspended;
 }
 
 void LedPartitions::check(const broker::PartitionKey& key,
@@ -50,7 +49,7 @@ void LedPartitions::check(const broker::PartitionKey& key,
                           const CopyRound& round) {
     auto found = entries_.find(key);
     if (found == entries_.end()) {
-        if (backup_kind(partition) == BackupKind::none &&
+        if (backup_form(services_, partition) == BackupForm() &&
             !round.point.find({key.topic_id, key.index}))
             return;
         const std::string& topic = partition.log_name().topic;
@@ -60,6 +59,14 @@ void LedPartitions::check(const broker::PartitionKey& key,
     Entry& entry = found->second;
     if (entry.copier.needs_update(partition, round) && !std::exchange(entry.is_queued, true))
         queue_.insert(entry.is_urgent ? queue_.begin() : queue_.end(), key);
+    if (!entry.is_queued) queue_tail(key, entry, round);
+}
+
+void LedPartitions::queue_tail(const broker::PartitionKey& key,
+                               Entry& entry,
+                               const CopyRound& round) {
+    if (entry.copier.needs_tail_step(round) && !std::exchange(entry.is_tail_queued, true))
+        tails_.push_back(key);
 }
 
 Task<bool> LedPartitions::find_changed(CopyRound& round) {
@@ -71,7 +78,9 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         at = stays ? std::next(at) : entries_.erase(at);
         if (slice.is_over()) co_await slice.yield();
     }
-    std::erase_if(queue_, [this](const auto& key) { return !entries_.contains(key); });
+    const auto is_gone = [this](const auto& key) { return !entries_.contains(key); };
+    std::erase_if(queue_, is_gone);
+    std::erase_if(tails_, is_gone);
     const auto& all = services_.partitions.all();
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
@@ -79,28 +88,97 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         if (slice.is_over()) co_await slice.yield();
         at = all.upper_bound(key);
     }
-    pending_.set(std::ssize(queue_));
-    co_return !queue_.empty();
+    pending_.set(std::ssize(queue_) + std::ssize(tails_));
+    co_return has_work();
 }
 
 Task<bool> LedPartitions::copy(CopyRound& round) {
     TimeSlice slice(services_.ports.runtime);
-    while (!queue_.empty() && !round.packs.is_full()) {
-        const broker::PartitionKey key = queue_.front();
-        queue_.pop_front();
-        Entry& entry = entries_.at(key);
-        const Result<bool> is_complete = co_await entry.copier.step(round);
-        entry.is_queued = is_complete == false;
-        if (entry.is_queued) queue_.push_back(key);
-        pending_.set(std::ssize(queue_));
-        const metadata::TopicPtr topic = services_.metadata.image().topic(key.topic_id);
-        if (!is_complete && is_failure(is_complete.error()) && topic && round.first_error)
-            round.first_error = fail(is_complete.error().code,
-                                     fmt::format("{}-{}: {}", topic->name, key.index.value(),
-                                                 is_complete.error().detail));
+    const auto may_copy_tail = [&] { return !tails_.empty() && round.admits_tail(); };
+    while ((!queue_.empty() || may_copy_tail()) && !round.packs.is_full()) {
+        if (!queue_.empty()) co_await copy_next(round);
+        if (may_copy_tail()) co_await copy_next_tail(round);
         if (slice.is_over()) co_await slice.yield();
     }
-    co_return !queue_.empty();
+    co_return has_work();
+}
+
+Task<> LedPartitions::copy_next(CopyRound& round) {
+    const broker::PartitionKey key = queue_.front();
+    queue_.pop_front();
+    Entry& entry = entries_.at(key);
+    const Result<bool> is_complete = co_await entry.copier.step(round);
+    entry.is_queued = is_complete == false;
+    if (entry.is_queued) queue_.push_back(key);
+    // Also after a failure: the list of segments may wait for their metadata.
+    queue_tail(key, entry, round);
+    note_outcome(key, is_complete, round);
+}
+
+Task<> LedPartitions::copy_next_tail(CopyRound& round) {
+    const broker::PartitionKey key = tails_.front();
+    tails_.pop_front();
+    Entry& entry = entries_.at(key);
+    const Result<bool> is_complete = co_await entry.copier.step_tail(round);
+    entry.is_tail_queued = is_complete == false;
+    if (entry.is_tail_queued) tails_.push_back(key);
+    note_outcome(key, is_complete, round);
+}
+
+void LedPartitions::note_outcome(const broker::PartitionKey& key,
+                                 const Result<bool>& outcome,
+                                 CopyRound& round) {
+    pending_.set(std::ssize(queue_) + std::ssize(tails_));
+    if (outcome) return;
+    round.is_incomplete = round.is_incomplete || outcome.error().code == ErrorCode::would_block;
+    const metadata::TopicPtr topic = services_.metadata.image().topic(key.topic_id);
+    if (is_failure(outcome.error()) && topic && round.first_error)
+        round.first_error =
+            fail(outcome.error().code,
+                 fmt::format("{}-{}: {}", topic->name, key.index.value(), outcome.error().detail));
+}
+
+Task<bool> LedPartitions::note_barrier(uint64_t barrier) {
+    uint64_t leaderships = 0;
+    std::vector<std::pair<broker::PartitionKey, Offset>> ends;
+    TimeSlice slice(services_.ports.runtime);
+    const auto& all = services_.partitions.all();
+    for (auto at = all.begin(); at != all.end() && barrier != 0;) {
+        const broker::PartitionKey key = at->first;
+        replication::Partition& partition = *at->second;
+        if (partition.replicas().is_leading() && !partition.log().is_offline()) {
+            const storage::Log& log = partition.log();
+            leaderships +=
+                remote::leadership_hash({key.topic_id, key.index}, partition.leadership().epoch);
+            // The marker of a committed transaction may still be on its way here.
+            if (!broker::is_internal_topic(partition.log_name().topic) &&
+                (log.first_open_transaction() || log.producers().has_ended_transactions()))
+                ends.emplace_back(key, log.log_end());
+        }
+        if (slice.is_over()) co_await slice.yield();
+        at = all.upper_bound(key);
+    }
+    if (barrier == barrier_ && leaderships == leaderships_) co_return false;
+    barrier_ = barrier;
+    leaderships_ = leaderships;
+    barrier_ends_ = std::move(ends);
+    co_return true;
+}
+
+Task<bool> LedPartitions::check_barrier(remote::BackupReport& report) {
+    report.leaderships += leaderships_;
+    TimeSlice slice(services_.ports.runtime);
+    for (; !barrier_ends_.empty(); barrier_ends_.pop_back()) {
+        const auto [key, end] = barrier_ends_.back();
+        replication::Partition* const partition = services_.partitions.find(key);
+        const auto entry = entries_.find(key);
+        const bool is_excluded =
+            partition != nullptr && !backup_form(services_, *partition).is_current();
+        if (!is_excluded && (entry == entries_.end() || entry->second.copier.records_end() < end))
+            co_return true;
+        if (slice.is_over()) co_await slice.yield();
+    }
+    co_return barrier_ != report.passed_barrier;
 }
 
 Task<bool> LedPartitions::add_to(remote::BackupReport& report, const CopyRound& round) {
@@ -109,7 +187,7 @@ Task<bool> LedPartitions::add_to(remote::BackupReport& report, const CopyRound& 
         entry.copier.add_to(report, round);
         if (slice.is_over()) co_await slice.yield();
     }
-    co_return !queue_.empty();
+    co_return has_work();
 }
 
 Task<bool> LedPartitions::has_new_schemas(broker::PartitionKey key) {
@@ -143,12 +221,16 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
         replication::Partition& partition = *at->second;
-        const BackupKind kind = backup_kind(partition);
-        if (kind != BackupKind::none && is_backed_up(partition)) {
-            const auto stored = point ? point->find({key.topic_id, key.index}) : nullptr;
-            const Offset saved =
-                std::max(partition.log().log_start(), stored ? stored->end : Offset{0});
-            const Offset end = partition.high_watermark();
+        const auto stored = point ? point->find_restorable({key.topic_id, key.index}) : nullptr;
+        const Offset saved =
+            std::max(partition.log().log_start(), stored ? stored->records_end() : Offset{0});
+        const Offset end = partition.high_watermark();
+        const bool is_led = partition.replicas().is_leading() && !partition.log().is_offline();
+        // Most partitions have nothing new, and need no look at their settings.
+        const BackupForm form =
+            is_led && end > saved ? backup_form(services_, partition) : BackupForm();
+        if (is_led && end <= saved) arrivals_.try_emplace(key);
+        if (form.is_current() || form.kind == BackupKind::segments) {
             const bool is_known = arrivals_.insert(before.extract(key)).inserted;
             Arrivals& arrivals = arrivals_[key];
             std::erase_if(arrivals, [saved](const auto& one) { return one.first <= saved; });
@@ -157,7 +239,7 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
             if (!is_known && !arrivals.empty())
                 arrivals.front().second = co_await first_timestamp(partition, saved);
             limit_arrivals(arrivals);
-            WallTime& time = kind == BackupKind::batches ? oldest.copied : oldest.tiered;
+            WallTime& time = form.kind == BackupKind::segments ? oldest.tiered : oldest.copied;
             if (!arrivals.empty()) time = std::min(time, arrivals.front().second);
         }
         if (slice.is_over()) co_await slice.yield();

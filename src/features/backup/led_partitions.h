@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // LedPartitions: the backups of the partitions that one shard leads. Those that have changed get one
-// extent each in rotation, so a large copy delays no other. Offsets and schemas go first.
+// extent each in rotation, so a large copy delays no other. Offsets and schemas go first, and the
+// tails have a queue of their own.
 #pragma once
 
 #include <deque>
@@ -20,9 +21,13 @@ public:
 
     // One call at a time. The first three return whether work is left.
     Task<bool> find_changed(CopyRound& round);
-    /// Until the packs are full.
+    /// Until the packs are full, or only tails are left that the quota does not admit.
     Task<bool> copy(CopyRound& round);
     Task<bool> add_to(remote::BackupReport& report, const CopyRound& round);
+    /// Notes the log ends that the backups have to reach to pass it (remote/backup/offset_barrier.h).
+    Task<bool> note_barrier(uint64_t barrier);
+    /// Returns whether it has yet to be passed here.
+    Task<bool> check_barrier(remote::BackupReport& report);
     /// Records may refer to a schema as soon as it is registered, so it does not wait for the interval.
     Task<bool> has_new_schemas(broker::PartitionKey key);
 
@@ -34,6 +39,7 @@ private:
         PartitionCopier copier;
         bool is_urgent = false;
         bool is_queued = false;
+        bool is_tail_queued = false;
     };
     /// The records below each offset, and from the one before, have arrived after that time.
     using Arrivals = std::vector<std::pair<Offset, WallTime>>;
@@ -42,6 +48,13 @@ private:
     void check(const broker::PartitionKey& key,
                replication::Partition& partition,
                const CopyRound& round);
+    void queue_tail(const broker::PartitionKey& key, Entry& entry, const CopyRound& round);
+    Task<> copy_next(CopyRound& round);
+    Task<> copy_next_tail(CopyRound& round);
+    void note_outcome(const broker::PartitionKey& key,
+                      const Result<bool>& outcome,
+                      CopyRound& round);
+    [[nodiscard]] bool has_work() const { return !queue_.empty() || !tails_.empty(); }
     Task<WallTime> first_timestamp(replication::Partition& partition, Offset from) const;
 
     const broker::Services& services_;
@@ -49,6 +62,11 @@ private:
     Gauge& pending_;
     std::map<broker::PartitionKey, Entry> entries_;
     std::deque<broker::PartitionKey> queue_;
+    std::deque<broker::PartitionKey> tails_;
+    uint64_t barrier_ = 0;
+    uint64_t leaderships_ = 0;
+    /// The log ends that have not been reached yet.
+    std::vector<std::pair<broker::PartitionKey, Offset>> barrier_ends_;
     Offset schemas_end_{0};
     std::map<broker::PartitionKey, Arrivals> arrivals_;
     WallTime measured_at_{0};

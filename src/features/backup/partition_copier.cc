@@ -5,12 +5,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "config/internal_topic_names.h"
+#include "features/backup/tail_copier.h"
 #include "ottla/workers.h"
+#include "remote/backup/coverage.h"
 #include "remote/backup/log_copy.h"
+#include "remote/backup/log_tail.h"
+#include "shard/metadata_view.h"
 #include "shard/partition_table.h"
+#include "storage/log/cleaned_end.h"
+#include "storage/segment/producer_state.h"
 
 namespace ottla::backup {
 
@@ -20,23 +27,25 @@ namespace {
 constexpr Duration kCopyPurgeDelay = std::chrono::minutes(10);
 constexpr size_t kMaxInlineCopyBytes = 16U << 10U;
 
-bool lacks_a_pack(const remote::PartitionBackup& backup, const remote::RestorePoint& point) {
-    return !point.missing_packs.empty() &&
-           std::ranges::any_of(backup.extents, [&point](const remote::Extent& extent) {
-               return point.missing_packs.contains(extent.key);
-           });
+template <class Parts, class ExtentOf = std::identity>
+bool lacks_a_pack(const Parts& parts, const remote::RestorePoint& point, ExtentOf extent_of = {}) {
+    const auto is_missing = [&point](const remote::Extent& extent) {
+        return point.missing_packs.contains(extent.key);
+    };
+    return !point.missing_packs.empty() && std::ranges::any_of(parts, is_missing, extent_of);
 }
 
 }  // namespace
 
-BackupKind backup_kind(const replication::Partition& partition) {
-    const std::string& topic = partition.log_name().topic;
-    if (topic == broker::kGroupTopic || topic == broker::kShareStateTopic)
-        return BackupKind::batches;
-    if (topic == broker::kTransactionTopic || topic == remote::kMetadataTopic)
-        return BackupKind::none;
-    if (partition.remote_tier() != nullptr) return BackupKind::segments;
-    return partition.config().log.compacts ? BackupKind::batches : BackupKind::none;
+BackupForm backup_form(const broker::Services& services, const replication::Partition& partition) {
+    const remote::Coverage coverage = remote::coverage_of(
+        services.metadata.image(), services.metadata.settings(), partition.log_name().topic);
+    if (coverage.topic == remote::Coverage::Topic::state) return {BackupKind::batches};
+    if (coverage.topic == remote::Coverage::Topic::rebuilt) return {};
+    if (partition.remote_tier() != nullptr) return {BackupKind::segments, coverage.has_tail()};
+    if (!partition.config().log.compacts || coverage.is_opted_out)
+        return {BackupKind::none, coverage.has_tail()};
+    return {BackupKind::batches, false, !coverage.is_copied()};
 }
 
 PartitionCopier::PartitionCopier(const broker::Services& services,
@@ -49,20 +58,52 @@ PartitionCopier::PartitionCopier(const broker::Services& services,
     if (partition.log_name().topic == broker::kGroupTopic) commits_.emplace();
 }
 
-PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& partition) {
+PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& partition) const {
     const storage::Log& log = partition.log();
-    const BackupKind kind = backup_kind(partition);
-    if (kind == BackupKind::none) return {kind, {}, {}, 0};
-    if (kind == BackupKind::batches)
-        return {kind, log.log_start(), log.last_stable_offset(), log.size_bytes()};
-    return {kind, log.log_start(), partition.remote_tier()->uploaded_end(partition), 0};
+    const BackupForm form = backup_form(services_, partition);
+    if (form.kind == BackupKind::none)
+        return {form, form.has_tail ? log.log_start() : Offset{0}, {}, 0, false};
+    if (form.kind == BackupKind::batches)
+        return {form, log.log_start(), log.last_stable_offset(), log.size_bytes(),
+                commits_transactions(partition)};
+    return {form, log.log_start(), partition.remote_tier()->uploaded_end(partition), 0, false};
+}
+
+bool PartitionCopier::commits_transactions(replication::Partition& partition) const {
+    return commits_ && partition.log().producers().has_ended_transactions() &&
+           remote::is_continuous(services_.metadata.image(), services_.metadata.settings());
+}
+
+PartitionCopier::CleanerState PartitionCopier::cleaner_state(replication::Partition& partition) {
+    return {storage::cleaned_end(partition.log()), partition.purges().info(Offset{0}).count};
+}
+
+bool PartitionCopier::has_overdue_values(replication::Partition& partition) const {
+    const storage::LogConfig& config = partition.log().config();
+    return config.compacts && backups_.latest().kind == BackupKind::batches &&
+           cleaner_state(partition) != cleaner_at_copy_ &&
+           remote::is_past_compaction_lag(backups_.latest(), config.max_compaction_lag_ms,
+                                          services_.ports.runtime.wall_time());
+}
+
+bool PartitionCopier::has_lost_records(replication::Partition& partition,
+                                       const CopyRound& round) const {
+    const remote::PartitionBackup& last = backups_.latest();
+    if (is_own(last, round) || (last.kind == BackupKind::none && !last.tail)) return false;
+    const storage::Log& log = partition.log();
+    const Offset end = last.records_end();
+    // All that earlier leaders have committed lies below this epoch. Compaction can only hide epochs.
+    const bool is_ahead = end > partition.replicas().epoch_start();
+    // The backup that a generation begins with has the right end, but not always the last epoch.
+    if (last.generation != round.point.name.generation)
+        return is_ahead && (last.leader_epoch < epoch_ || (last.tail && end > log.log_end()));
+    return is_ahead ||
+           (end > std::max(log.log_start(), last.log_start) &&
+            log.epoch_at(end - 1) > (last.tail ? last.tail->last_epoch : last.last_epoch));
 }
 
 Result<replication::Partition*> PartitionCopier::leader() const {
-    replication::Partition* const partition = services_.partitions.find(key_);
-    if (partition == nullptr || !partition->has_led_since(epoch_))
-        return fail(ErrorCode::not_leader_or_follower, "this broker no longer leads the partition");
-    return partition;
+    return LedPartition{services_, key_, epoch_}.find();
 }
 
 bool PartitionCopier::is_own(const remote::PartitionBackup& backup, const CopyRound& round) const {
@@ -73,12 +114,37 @@ bool PartitionCopier::needs_update(replication::Partition& partition, const Copy
     const remote::PartitionBackupPtr stored = round.point.find({key_.topic_id, key_.index});
     if (backups_.follow(stored, stored && is_own(*stored, round))) {
         copied_.reset();
+        cleaner_at_copy_ = {kNoOffset, 0};
         update_.reset();
         if (commits_) commits_.emplace();
     }
-    return update_ || copied_ != state_of(partition) ||
-           lacks_a_pack(backups_.latest(), round.point) ||
-           backups_.latest().generation != round.point.name.generation;
+    const remote::PartitionBackup& last = backups_.latest();
+    return update_ || copied_ != state_of(partition) || lacks_a_pack(last.extents, round.point) ||
+           (last.tail && lacks_a_pack(last.tail->parts, round.point, &remote::TailPart::extent)) ||
+           last.generation != round.point.name.generation || has_overdue_values(partition);
+}
+
+bool PartitionCopier::needs_tail_step(const CopyRound& round) const {
+    const remote::PartitionBackup& last = backups_.latest();
+    const Result<replication::Partition*> partition = leader();
+    if (!partition || update_ || !last.tail || !is_own(last, round) ||
+        last.generation != round.point.name.generation ||
+        !backup_form(services_, **partition).has_tail)
+        return false;
+    return last.tail->end < (*partition)->log().last_stable_offset() ||
+           remote::has_stale_extents(last, round.point);
+}
+
+Task<Result<bool>> PartitionCopier::step_tail(CopyRound& round) {
+    if (!needs_tail_step(round)) co_return true;
+    remote::PartitionBackup next = backups_.latest();
+    const LedPartition led{services_, key_, epoch_};
+    CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round));
+    if (next.records_end() == records_end() && next.tail->recent == backups_.latest().tail->recent)
+        co_return true;
+    backups_.add(std::move(next));
+    round.has_changes = true;
+    co_return is_complete;
 }
 
 void PartitionCopier::add_to(remote::BackupReport& report, const CopyRound& round) const {
@@ -95,33 +161,31 @@ void PartitionCopier::add_to(remote::BackupReport& report, const CopyRound& roun
 Status PartitionCopier::begin(const CopyRound& round) {
     TRY(replication::Partition* const partition, leader());
     const storage::Log& log = partition->log();
-    const Offset epoch_start = partition->replicas().epoch_start();
-    if (partition->high_watermark() < epoch_start) return fail(ErrorCode::would_block);
+    if (partition->high_watermark() < partition->replicas().epoch_start())
+        return fail(ErrorCode::would_block);
     const remote::PartitionBackup& last = backups_.latest();
     const WallTime now = services_.ports.runtime.wall_time();
-    update_ = {last, state_of(*partition), log.last_stable_offset(),
+    update_ = {last, state_of(*partition), log.last_stable_offset(), cleaner_state(*partition),
                partition->purges().info(last.end).count};
     remote::PartitionBackup& next = update_->next;
-    next.kind = backup_kind(*partition);
+    const BackupForm form = std::get<BackupForm>(update_->state);
+    next.kind = form.kind;
     next.generation = round.point.name.generation;
-    // All that earlier leaders have committed lies below this epoch. Compaction can only hide epochs.
-    const bool has_other_epoch = last.end > std::max(log.log_start(), last.log_start) &&
-                                 log.epoch_at(last.end - 1) > last.last_epoch;
-    // The backup that a generation begins with has the right end, but not always the last epoch.
-    const bool has_lost_records =
-        !is_own(last, round) && last.kind != BackupKind::none &&
-        (last.generation == next.generation ? last.end > epoch_start || has_other_epoch
-                                            : last.end > epoch_start && last.leader_epoch < epoch_);
-    if (has_lost_records)
-        next.history_start = std::max(now, WallTime{last.history_start.value() + 1});
+    const bool has_lost = has_lost_records(*partition, round);
+    if (has_lost) next.history_start = std::max(now, WallTime{last.history_start.value() + 1});
+    if (has_lost || !form.has_tail) next.tail.reset();
     // A restore changes committed offsets, and may have skipped corrupt extents.
-    if (has_lost_records || last.generation != next.generation || last.kind != next.kind ||
-        last.log_start > log.log_start() || lacks_a_pack(last, round.point) ||
+    if (has_lost || last.generation != next.generation || last.kind != next.kind ||
+        last.log_start > log.log_start() || lacks_a_pack(last.extents, round.point) ||
+        has_overdue_values(*partition) ||
         (next.kind == BackupKind::segments && !is_own(last, round))) {
         next.extents.clear();
         next.end = Offset{0};
     }
     next.log_start = log.log_start();
+    // A new leader may have yet to delete what the last one has, and a tail does not grow at its start.
+    if (next.kind == BackupKind::none && last.kind == BackupKind::none && next.tail)
+        next.log_start = std::max(next.log_start, last.log_start);
     next.end = std::max(next.end, next.log_start);
     std::erase_if(next.extents,
                   [&next](const remote::Extent& one) { return one.end <= next.log_start; });
@@ -176,8 +240,9 @@ Task<Result<bool>> PartitionCopier::advance(CopyRound& round) {
         CO_TRY(content, co_await read_batches(round.packs));
     }
     const bool is_complete = next.kind != BackupKind::batches || next.end >= update_->target;
+    if (std::get<BackupForm>(update_->state).has_tail) fit_tail(round);
     // The leader has yet to learn of a segment, or of the end of a transaction.
-    if (is_complete && next.end < backups_.latest().end && next.kind == backups_.latest().kind &&
+    if (is_complete && next.end < backups_.latest().end && next.has_form_of(backups_.latest()) &&
         next.generation == backups_.latest().generation &&
         next.history_start == backups_.latest().history_start)
         co_return fail(ErrorCode::would_block);
@@ -243,7 +308,9 @@ Task<Result<Chain>> PartitionCopier::read_batches(const remote::PackWriter& pack
             !partition->purges().are_deferred(until))
             partition->purges().defer_until(until);
         auto filter = [&]() -> Result<Buffer> {
-            TRY(Buffer batches, remote::committed_batches(read.records.flatten(), read.aborted));
+            // A restore has to know which commits are those of transactions.
+            TRY(Buffer batches, remote::committed_batches(read.records.flatten(), read.aborted,
+                                                          commits_.has_value()));
             return commits_ ? commits_->filter(batches) : batches;
         };
         CO_TRY(Buffer batches, co_await run_on_worker(runtime, filter));
@@ -252,15 +319,31 @@ Task<Result<Chain>> PartitionCopier::read_batches(const remote::PackWriter& pack
     co_return content;
 }
 
+void PartitionCopier::fit_tail(const CopyRound& round) {
+    remote::PartitionBackup& next = update_->next;
+    if (!next.tail || next.end < backups_.latest().end) next.tail = remote::LogTail();
+    remote::trim_tail(*next.tail, next.end);
+    remote::cut_at_missing_part(*next.tail, next.end, round.point.missing_packs);
+}
+
 Status PartitionCopier::finish(CopyRound& round) {
     TRY(replication::Partition* const partition, leader());
     remote::PartitionBackup& next = update_->next;
     next.last_epoch = partition->log().epoch_at(next.end - 1);
+    if (next.tail) {
+        next.tail->last_epoch = partition->log().epoch_at(next.tail->end - 1);
+        if (next.tail->complete_at == kNoTimestamp && next.tail->end >= update_->target)
+            next.tail->complete_at = next.written;
+    }
+    // The copy may have got further than the state that it began with.
+    next.has_transactions = commits_transactions(*partition);
     copied_ = update_->state;
+    if (update_->is_full) cleaner_at_copy_ = update_->cleaner;
     const remote::PartitionBackup& last = backups_.latest();
     const bool has_same_content = is_own(last, round) && next.generation == last.generation &&
                                   next.kind == last.kind && next.log_start == last.log_start &&
-                                  next.extents == last.extents;
+                                  next.extents == last.extents && next.tail == last.tail &&
+                                  next.has_transactions == last.has_transactions;
     if (has_same_content && next.end == last.end) return {};
     // Repeated commits move only the end, which can wait for another report.
     if (!has_same_content || !commits_) round.has_changes = true;

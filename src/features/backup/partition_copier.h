@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // PartitionCopier: the backup of one partition within one leader epoch. It continues what the newest
-// restore point has, in steps of one extent, and never waits for the store.
+// restore point has, in steps of one extent, and never waits for the store. An update renews the copy or the
+// list of segments, and says where the tail begins. The tail has its own steps, which the upload quota delays.
 //
 // Invariant: a backup ends below the one that it follows only with a later `history_start`.
 #pragma once
@@ -8,10 +9,11 @@
 #include <cstdint>
 #include <optional>
 #include <tuple>
+#include <utility>
 
 #include "contracts/remote_logs.h"
+#include "features/backup/copy_round.h"
 #include "remote/backup/backup_revisions.h"
-#include "remote/backup/packs.h"
 #include "remote/backup/repeated_commits.h"
 #include "replication/partition.h"
 #include "shard/services.h"
@@ -20,16 +22,21 @@ namespace ottla::backup {
 
 using BackupKind = remote::PartitionBackup::Kind;
 
-BackupKind backup_kind(const replication::Partition& partition);
+/// What the backup is to have of a partition.
+struct BackupForm {
+    BackupKind kind = BackupKind::none;
+    bool has_tail = false;
+    /// The copy stays as it is.
+    bool is_suspended = false;
+    bool operator==(const BackupForm&) const = default;
 
-/// One round of a broker. Its shards use it one after another.
-struct CopyRound {
-    const remote::RestorePoint& point;
-    remote::PackWriter& packs;
-    /// Something is worth a report.
-    bool has_changes = false;
-    Status first_error{};
+    /// It gets every new record.
+    [[nodiscard]] bool is_current() const {
+        return has_tail || (kind == BackupKind::batches && !is_suspended);
+    }
 };
+
+BackupForm backup_form(const broker::Services& services, const replication::Partition& partition);
 
 class PartitionCopier {
 public:
@@ -42,22 +49,35 @@ public:
     bool needs_update(replication::Partition& partition, const CopyRound& round);
     /// After that. Returns whether the update is complete.
     Task<Result<bool>> step(CopyRound& round);
+    /// The same for the tail, which only continues an update of this leader.
+    [[nodiscard]] bool needs_tail_step(const CopyRound& round) const;
+    Task<Result<bool>> step_tail(CopyRound& round);
     void add_to(remote::BackupReport& report, const CopyRound& round) const;
+    [[nodiscard]] Offset records_end() const { return backups_.latest().records_end(); }
 
 private:
-    /// While this stays the same, there is nothing to do: the kind, start, end and size.
-    using LogState = std::tuple<BackupKind, Offset, Offset, uint64_t>;
+    /// While this stays the same, there is nothing to do: the form, start, end, size and
+    /// `has_transactions`.
+    using LogState = std::tuple<BackupForm, Offset, Offset, uint64_t, bool>;
+    /// It changes with each compaction: how far the log is cleaned, and the number of purges.
+    using CleanerState = std::pair<Offset, int32_t>;
 
     struct Update {
         remote::PartitionBackup next;
         LogState state;
         /// The copy ends here, even if producers are faster than the store.
         Offset target;
+        CleanerState cleaner;
         int32_t purge_count = 0;
         bool is_full = false;
     };
 
-    static LogState state_of(replication::Partition& partition);
+    [[nodiscard]] LogState state_of(replication::Partition& partition) const;
+    [[nodiscard]] bool commits_transactions(replication::Partition& partition) const;
+    static CleanerState cleaner_state(replication::Partition& partition);
+    [[nodiscard]] bool has_overdue_values(replication::Partition& partition) const;
+    [[nodiscard]] bool has_lost_records(replication::Partition& partition,
+                                        const CopyRound& round) const;
     [[nodiscard]] Result<replication::Partition*> leader() const;
     [[nodiscard]] bool is_own(const remote::PartitionBackup& backup, const CopyRound& round) const;
     Status begin(const CopyRound& round);
@@ -65,6 +85,7 @@ private:
     Task<Result<bool>> advance(CopyRound& round);
     Task<Result<Chain>> read_segment_list();
     Task<Result<Chain>> read_batches(const remote::PackWriter& packs);
+    void fit_tail(const CopyRound& round);
     Status finish(CopyRound& round);
 
     const broker::Services& services_;
@@ -73,6 +94,8 @@ private:
     const LeaderEpoch epoch_;
     remote::BackupRevisions backups_;
     std::optional<LogState> copied_;
+    /// When this leader last copied the whole log.
+    CleanerState cleaner_at_copy_{kNoOffset, 0};
     std::optional<Update> update_;
     std::optional<remote::RepeatedCommits> commits_;
 };

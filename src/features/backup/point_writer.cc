@@ -16,7 +16,9 @@
 #include "metadata/trash.h"
 #include "ottla/log.h"
 #include "ottla/workers.h"
+#include "remote/backup/coverage.h"
 #include "remote/backup/metadata_changes.h"
+#include "remote/backup/offset_barrier.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "security/sealed_box.h"
@@ -29,7 +31,8 @@ namespace {
 /// Each update encodes everything, so a large cluster makes them less often.
 Duration pause_after(size_t bytes) {
     constexpr size_t kBytesPerMillisecond = 200;
-    return std::chrono::milliseconds(bytes / kBytesPerMillisecond);
+    constexpr size_t kMaxPauseMs = 15'000;
+    return std::chrono::milliseconds(std::min(bytes / kBytesPerMillisecond, kMaxPauseMs));
 }
 
 /// The first points after a start from old disks still have the old records, but already the stale metadata.
@@ -173,10 +176,11 @@ void PointWriter::add_history(remote::RestorePoint& point,
             point.kept_starts.emplace(id, start);
     }
     for (const auto& [id, backup] : point.partitions) {
-        for (const remote::Extent& extent : backup->extents) {
-            if (collector_.missing_packs().contains(extent.key) && image_->topic(id.first))
+        if (collector_.missing_packs().empty() || !image_->topic(id.first)) continue;
+        backup->for_each_extent([&](const remote::Extent& extent) {
+            if (collector_.missing_packs().contains(extent.key))
                 point.missing_packs.insert(extent.key);
-        }
+        });
     }
 }
 
@@ -196,7 +200,12 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
                             : remote::describe_metadata_changes(point_records_, records_);
     }
     next.loss = remote::merge_reports(point, *image_, reports_);
+    if (!remote::can_read_tails(*image_)) remote::drop_tails(point);
     point.retention[services_.node.id] = std::move(retention);
+    // A generation begins with the offsets that its restore has taken.
+    const remote::RestorePoint none;
+    remote::advance_barrier(point, before.name.generation == generation() ? before : none, *image_,
+                            reports_, (writer_.writer + before.name.serial) | (1ULL << 63U));
     add_history(point, before);
     next.bytes = remote::encode_point(point);
     if (!is_due && next.bytes == remote::encode_point(before)) next = {};
@@ -272,10 +281,11 @@ Task<Status> PointWriter::collect(Duration interval, SegmentAudit audit, WallTim
     has_changes_ = true;  // The next point tells the brokers what is kept and what is missing.
     const remote::RestorePointPtr newest = known_.newest;
     if (!newest || newest->name.writer != writer_.writer) co_return Status();
-    CO_TRY(const bool is_done,
-           co_await collector_.run(known_.list, *newest, reports_, std::move(audit), earliest));
+    CO_TRY(const bool is_done, co_await collector_.run(known_.list, *newest, reports_,
+                                                       std::move(audit), earliest, interval));
     CO_TRY_STATUS(co_await store_.remove(std::exchange(old_reports_, {})));
-    next_collection_ = is_done ? store_.runtime().now() + interval : Instant();
+    next_collection_ =
+        is_done ? store_.runtime().now() + (interval * collector_.pace()) : Instant();
     co_return Status();
 }
 

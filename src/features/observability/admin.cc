@@ -4,13 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cmath>
 #include <set>
 
-#include "base/settings/object_store.h"
-#include "base/settings/topic.h"
 #include "base/version.h"
-#include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "features/observability/client_series.h"
 #include "features/observability/group_metrics.h"
@@ -19,6 +17,7 @@
 #include "health/backup.h"
 #include "health/clocks.h"
 #include "ottla/workers.h"
+#include "remote/backup/coverage.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "server/topic_stats.h"
@@ -40,19 +39,28 @@ health::Tally led_copied_partitions(const metadata::MetadataImage& image,
                                     BrokerId self) {
     health::Tally led;
     for (const auto& [name, topic] : image.topics) {
-        const bool has_positions = name == broker::kGroupTopic || name == broker::kShareStateTopic;
-        const bool is_compacted =
-            name != broker::kTransactionTopic &&
-            settings.flag(setting::kOttlaBackupCompactedEnable) &&
-            topic_text(settings, image.config(metadata::ResourceType::topic, name),
-                       topic_setting::kCleanupPolicy)
-                .contains("compact");
-        if (!has_positions && !is_compacted) continue;
+        if (!remote::coverage_of(image, settings, name).is_copied()) continue;
         for (const auto& [index, partition] : topic->partitions) {
             if (partition->leader == self) led.add(name, index.value());
         }
     }
     return led;
+}
+
+/// Of those that the broker leads a partition of, since it goes by its own settings.
+health::ExcludedTopics excluded_topics(const metadata::MetadataImage& image,
+                                       const Settings& settings,
+                                       BrokerId self) {
+    health::ExcludedTopics excluded;
+    for (const auto& [name, topic] : image.topics) {
+        const auto is_led = [self](const auto& one) { return one.second->leader == self; };
+        if (std::ranges::none_of(topic->partitions, is_led)) continue;
+        const remote::Coverage coverage = remote::coverage_of(image, settings, name);
+        const bool is_tiered = coverage.topic == remote::Coverage::Topic::tiered;
+        if (!coverage.excluded_by.empty())
+            excluded[coverage.excluded_by].add(is_tiered ? "the end of " + name : name);
+    }
+    return excluded;
 }
 
 Task<Status> add_positions(ShardMonitor& there, std::vector<broker::GroupPosition>& positions) {
@@ -188,9 +196,12 @@ Task<std::vector<health::Condition>> Admin::conditions() {
     found.insert(found.end(), of_mirrors.begin(), of_mirrors.end());
     health::add_clock_conditions(monitor_.instance_on(router().control()).metrics(), found);
     if (!node_.object_stores.empty()) {
+        auto find = [image = metadata_.image_pointer(), settings = metadata_.settings(),
+                     self = node_.id] { return excluded_topics(*image, settings, self); };
+        const health::ExcludedTopics excluded = co_await run_on_worker(runtime_, find);
         const Metrics& metrics = monitor_.instance_on(ShardIndex{0}).metrics();
         std::ranges::move(
-            health::backup_conditions(metrics, remote::is_rehearsal(metadata_.image())),
+            health::backup_conditions(metrics, remote::is_rehearsal(metadata_.image()), excluded),
             std::back_inserter(found));
     } else if (metadata_.image().topic(remote::kMetadataTopic)) {
         auto find = [image = metadata_.image_pointer(), settings = metadata_.settings(),

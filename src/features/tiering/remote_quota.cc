@@ -38,11 +38,21 @@ Task<Status> RemoteQuota::take_in_order(uint64_t bytes) {
     co_return waited;
 }
 
-Duration RemoteQuota::try_take(uint64_t bytes) {
+RateWindows RemoteQuota::rate_windows() const {
     const Settings& settings = services_.metadata.settings();
-    const RateWindows windows{
-        settings.number(keys_.windows),
-        interval_of<std::chrono::seconds>(settings.number(keys_.window_seconds))};
+    return {settings.number(keys_.windows),
+            interval_of<std::chrono::seconds>(settings.number(keys_.window_seconds))};
+}
+
+Duration RemoteQuota::charge(uint64_t bytes) {
+    if (limit() == INT64_MAX) return {};
+    const auto rate = static_cast<double>(limit());
+    bucket_.spend(static_cast<double>(bytes), rate, runtime().now(), rate_windows());
+    return bucket_.time_to_fill(rate, runtime().now(), rate_windows());
+}
+
+Duration RemoteQuota::try_take(uint64_t bytes) {
+    const RateWindows windows = rate_windows();
     const auto rate = static_cast<double>(limit());
     const Duration wait = bucket_.time_to_fill(rate, runtime().now(), windows);
     if (wait <= Duration())

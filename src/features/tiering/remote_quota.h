@@ -29,8 +29,11 @@ public:
 
     /// Waits, in the order of the calls, until the limit allows `bytes`. Without a limit it does not suspend.
     Task<Status> take(uint64_t bytes);
+    /// Counts `bytes` at once, and returns how long the limit is then exceeded. On the first shard.
+    Duration charge(uint64_t bytes);
 
 private:
+    [[nodiscard]] RateWindows rate_windows() const;
     [[nodiscard]] int64_t limit() const;
     Task<Status> take_in_order(uint64_t bytes);
     /// Zero if the bytes were counted.

@@ -85,6 +85,7 @@ public:
     Task<broker::StoredSegments> stored_segments() override { return metadata_.stored_segments(); }
     Task<bool> has_segments(Uuid topic) override { co_return metadata_.has_segments(topic); }
     Task<broker::StoreUse> store_use() override { return metadata_.store_use(); }
+    Duration charge_upload(uint64_t bytes) override { return writer_.quota().charge(bytes); }
     Task<Status> record_claim() override { return metadata_.record_claim(); }
 
 private:

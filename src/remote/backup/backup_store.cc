@@ -137,6 +137,14 @@ Task<Result<Buffer>> BackupStore::read_extent(Extent extent) {
     co_return co_await read_verified(extent.key, {extent.position, extent.size}, verify);
 }
 
+Task<Status> BackupStore::read_part_list(TailPart list, PartLists& lists) {
+    const Result<Buffer> bytes = co_await read_extent(list.extent);
+    auto parts = bytes ? decode_part_list(*bytes, list.level) : std::unexpected(bytes.error());
+    if (!parts && !is_damage(parts.error())) co_return std::unexpected(parts.error());
+    lists.add(list.extent.key, std::move(parts).value_or(std::vector<TailPart>()));
+    co_return Status();
+}
+
 Task<Status> BackupStore::write(std::string key, Buffer bytes) {
     auto call = [&](Instant deadline) { return store_.put_bytes(key, bytes, deadline); };
     co_return co_await with_retries(bytes.size(), call);

@@ -10,6 +10,7 @@
 
 #include "ottla/runtime.h"
 #include "remote/backup/heads.h"
+#include "remote/backup/part_lists.h"
 
 namespace ottla::remote {
 
@@ -33,6 +34,8 @@ public:
     Task<Result<PartitionBackup>> read_partition_head(ObjectInfo object);
     Task<Result<ClusterHead>> read_cluster_head(ObjectInfo object);
     Task<Result<Buffer>> read_extent(Extent extent);
+    /// Adds it to `lists`, also if it is missing or corrupt.
+    Task<Status> read_part_list(TailPart list, PartLists& lists);
     Task<Status> write(std::string key, Buffer bytes);
     Task<Status> remove(std::vector<std::string> keys);
 

@@ -13,14 +13,13 @@ namespace ottla::remote {
 
 namespace {
 
-constexpr int16_t kHeadFormat = 1;
 constexpr protocol::Lengths kHeadLengths = protocol::Lengths::classic;
 
 }  // namespace
 
-Buffer framed_head(const Chain& fields) {
+Buffer framed_head(const Chain& fields, int16_t format) {
     protocol::Writer out;
-    out.int16(kHeadFormat);
+    out.int16(format);
     Chain all = out.finish();
     all.append(fields);
     uint32_t crc = 0;
@@ -30,13 +29,14 @@ Buffer framed_head(const Chain& fields) {
     return all.flatten();
 }
 
-Result<Buffer> head_fields(const Buffer& bytes) {
+Result<Buffer> head_fields(const Buffer& bytes, int16_t max_format) {
     constexpr size_t kFrameBytes = sizeof(int16_t) + sizeof(uint32_t);
     const size_t end = bytes.size() - sizeof(uint32_t);
     if (bytes.size() < kFrameBytes ||
         load_be<uint32_t>(bytes.data() + end) != crc32c(0, bytes.span().first(end)))
         return fail(ErrorCode::corrupt, "checksum mismatch");
-    if (load_be<int16_t>(bytes.data()) != kHeadFormat)
+    const auto format = load_be<int16_t>(bytes.data());
+    if (format < kHeadFormat || format > max_format)
         return fail(ErrorCode::unsupported_version, "a newer version of Ottla wrote it");
     return bytes.slice(sizeof(int16_t), bytes.size() - kFrameBytes);
 }

@@ -2,7 +2,7 @@
 // The backup's metadata and lists of segments, and the partition heads of version 0.3. docs/FORMATS.md lists
 // the fields. Heads, points and reports have this frame:
 //
-//   int16 format version = 1 | fields | uint32 CRC-32C of all before
+//   int16 format version | fields | uint32 CRC-32C of all before
 //
 // Errors: corrupt, unsupported_version.
 #pragma once
@@ -26,8 +26,10 @@ struct ClusterHead {
     uint32_t secret_count = 0;  ///< also if they were left out
 };
 
-Buffer framed_head(const Chain& fields);
-Result<Buffer> head_fields(const Buffer& bytes);
+inline constexpr int16_t kHeadFormat = 1;
+
+Buffer framed_head(const Chain& fields, int16_t format = kHeadFormat);
+Result<Buffer> head_fields(const Buffer& bytes, int16_t max_format = kHeadFormat);
 
 Buffer encode_head(const ClusterHead& head);
 Result<PartitionBackup> decode_partition_head(const std::string& key, const Buffer& bytes);

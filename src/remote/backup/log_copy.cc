@@ -21,6 +21,13 @@ size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes) 
     return kept;
 }
 
+bool is_past_compaction_lag(const PartitionBackup& copy, int64_t max_lag_ms, WallTime now) {
+    if (copy.extents.empty()) return false;
+    // A value that the copy has was removed after its first extent was written.
+    const WallTime written = backup_name(copy.extents.front().key).value_or(BackupName()).time;
+    return now.value() - written.value() >= max_lag_ms;
+}
+
 void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now) {
     constexpr size_t kSpareExtents = 64;
     std::vector<Extent>& extents = copy.extents;
@@ -47,7 +54,8 @@ void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes
 }
 
 Result<Buffer> committed_batches(const Buffer& batches,
-                                 const std::vector<storage::AbortedTransaction>& aborted) {
+                                 const std::vector<storage::AbortedTransaction>& aborted,
+                                 bool keeps_producers) {
     std::map<std::pair<ProducerId, Offset>, Offset> starts;
     for (const storage::AbortedTransaction& one : aborted)
         starts[{one.producer, one.last}] = one.first;
@@ -61,7 +69,7 @@ Result<Buffer> committed_batches(const Buffer& batches,
                                 next->second <= batch.last_offset();
         if (is_aborted || batch.is_control() || batch.record_count() == 0) continue;
         out.append(batch.bytes());
-        if (batch.has_producer())
+        if (batch.has_producer() && !keeps_producers)
             remove_producer({out.data() + out.size() - batch.size(), batch.size()});
     }
     if (cursor.next() != BatchStep::end)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rules for copying a compacted log, which cannot be tiered. A copy grows at its end, and is made anew when compaction
-// has shrunk the log, or when it may have missed a tombstone.
+// has shrunk the log, when it may have missed a tombstone, or when it has had removed values for max.compaction.lag.ms.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,9 @@ struct CopiedLog {
     int64_t delete_retention_ms = 0;
 };
 
+/// For a copy that may have values which compaction has removed since: whether it is due to be made anew.
+bool is_past_compaction_lag(const PartitionBackup& copy, int64_t max_lag_ms, WallTime now);
+
 /// How many extents stay when the small ones at the end are written again as one. That keeps their number
 /// logarithmic, and writes each byte a few times.
 size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes);
@@ -29,8 +32,10 @@ size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes);
 void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now);
 
 /// The committed data of a read_committed read, as batches without a producer. So a copy needs no markers, which
-/// compaction may remove before they are copied. Errors: corrupt.
+/// compaction may remove before they are copied. `keeps_producers` is for batches that a restore builds anew.
+/// Errors: corrupt.
 Result<Buffer> committed_batches(const Buffer& batches,
-                                 const std::vector<storage::AbortedTransaction>& aborted);
+                                 const std::vector<storage::AbortedTransaction>& aborted,
+                                 bool keeps_producers = false);
 
 }  // namespace ottla::remote

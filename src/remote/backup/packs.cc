@@ -34,12 +34,20 @@ Buffer with_pack_index(Chain bytes, const PackIndex& index) {
     return bytes.flatten();
 }
 
-Result<Buffer> without_topics(const Buffer& pack, const std::map<Uuid, WallTime>& topics) {
+bool has_erased_extent(const PackIndex& index, const ErasedExtents& erased) {
+    uint32_t position = 0;
+    return std::ranges::any_of(index, [&](const auto& extent) {
+        const uint32_t own = std::exchange(position, position + extent.second);
+        return !extent.first.is_zero() && erased.contains(extent.first, own);
+    });
+}
+
+Result<Buffer> without_extents(const Buffer& pack, const ErasedExtents& erased) {
     TRY(auto index, decode_pack_index(pack));
     Chain kept;
     for (auto& [topic, size] : index.first) {
         if (kept.size() + size > pack.size()) return fail(ErrorCode::corrupt, "invalid index");
-        const bool is_erased = topics.contains(topic);
+        const bool is_erased = erased.contains(topic, static_cast<uint32_t>(kept.size()));
         kept.append(is_erased ? Buffer::copy_of(std::string(size, '\0'))
                               : pack.slice(kept.size(), size));
         if (is_erased) topic = {};
@@ -56,14 +64,18 @@ BackupName PackWriter::next_name(uint32_t generation, WallTime now) {
     return last_;
 }
 
-Extent PackWriter::add(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now) {
+Extent PackWriter::add_object(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now) {
     Extent extent;
     extent.size = static_cast<uint32_t>(bytes.size());
-    if (bytes.size() >= large_bytes()) {
-        extent.key = pack_key(next_name(generation, now), to_string(topic));
-        sealed_.push_back({extent.key, std::move(bytes), {}});
-        return extent;
-    }
+    extent.key = pack_key(next_name(generation, now), to_string(topic));
+    sealed_.push_back({extent.key, std::move(bytes), {}});
+    return extent;
+}
+
+Extent PackWriter::add(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now) {
+    if (bytes.size() >= large_bytes()) return add_object(topic, std::move(bytes), generation, now);
+    Extent extent;
+    extent.size = static_cast<uint32_t>(bytes.size());
     if (shared_.key.empty()) shared_.key = pack_key(next_name(generation, now), kSharedPack);
     extent.key = shared_.key;
     extent.position = static_cast<uint32_t>(shared_.bytes.size());
@@ -109,20 +121,21 @@ Result<std::pair<PackIndex, uint32_t>> decode_pack_index(const Buffer& tail) {
     return std::pair(std::move(index), crc);
 }
 
-Task<Status> erase_in_pack(BackupStore& store,
-                           ObjectInfo pack,
-                           const std::map<Uuid, WallTime>& topics) {
+bool ErasedExtents::contains(const Uuid& topic, uint32_t position) const {
+    return topics.contains(topic) || (kept && !std::ranges::binary_search(*kept, position));
+}
+
+Task<Status> erase_in_pack(BackupStore& store, ObjectInfo pack, ErasedExtents erased) {
     if (pack.size == 0) co_return Status();
     const size_t tail_bytes = std::min<uint64_t>(pack.size, kMaxPackIndexBytes);
     CO_TRY(const Buffer tail, co_await store.read(pack.key, {pack.size - tail_bytes, tail_bytes}));
     const auto index = decode_pack_index(tail);
-    const auto is_erased = [&topics](const auto& extent) { return topics.contains(extent.first); };
-    if (index && std::ranges::none_of(index->first, is_erased)) co_return Status();
+    if (index && !has_erased_extent(index->first, erased)) co_return Status();
     CO_TRY(const Buffer whole, co_await store.read(pack.key, {0, pack.size}));
-    auto erase = [&] { return without_topics(whole, topics); };
+    auto erase = [&] { return without_extents(whole, erased); };
     const Result<Buffer> rest = co_await run_on_worker(store.runtime(), erase);
     if (!rest)
-        co_return fail(rest.error().code, "cannot erase a purged topic in " + pack.key +
+        co_return fail(rest.error().code, "cannot erase deleted records in " + pack.key +
                                               ", so delete that object: " + rest.error().detail);
     co_return co_await store.write(pack.key, *rest);
 }

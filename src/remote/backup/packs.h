@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Packs: the objects that extents lie in. Small extents of any partitions share one, so that the
-// number of requests grows with the bytes. Its index lets a purge erase one topic in it:
+// number of requests grows with the bytes. Its index lets single extents be erased in it:
 //
 //   extents | frame (heads.h) of: CRC-32C of the extents, [topic id, size] | int32 size of the frame
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +35,8 @@ public:
     BackupName next_name(uint32_t generation, WallTime now);
     /// The caller fills in the hash and what follows it.
     Extent add(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now);
+    /// The same as an object of its own, whatever its size.
+    Extent add_object(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now);
     /// After an error, the next call writes what is left.
     Task<Status> flush(BackupStore& store);
 
@@ -56,10 +59,15 @@ private:
 
 /// `tail`: the end of a shared pack. The result also has the checksum of the extents.
 Result<std::pair<PackIndex, uint32_t>> decode_pack_index(const Buffer& tail);
-/// Overwrites these topics' extents in a shared pack with zeros. The other extents stay as they are,
-/// so a reader may get either version.
-Task<Status> erase_in_pack(BackupStore& store,
-                           ObjectInfo pack,
-                           const std::map<Uuid, WallTime>& topics);
+struct ErasedExtents {
+    const std::map<Uuid, WallTime>& topics;
+    /// If set, also all that are not at one of these sorted positions.
+    const std::optional<std::vector<uint32_t>>& kept;
+
+    [[nodiscard]] bool contains(const Uuid& topic, uint32_t position) const;
+};
+/// Overwrites those extents in a shared pack with zeros. The other extents stay as they are, so a reader may
+/// get either version. Errors: corrupt, and those of the store.
+Task<Status> erase_in_pack(BackupStore& store, ObjectInfo pack, ErasedExtents erased);
 
 }  // namespace ottla::remote

@@ -20,6 +20,16 @@ bool shares_time_slot(const BackupName& point, const BackupName& next, WallTime 
            point.time.value() / width == next.time.value() / width;
 }
 
+template <class Spans, class Key>
+void widen(Spans& spans, const Key& key, const BackupName& point) {
+    auto& span = spans.try_emplace(key, typename Spans::mapped_type{point, point}).first->second;
+    span = {std::min(span.first, point), std::max(span.last, point)};
+}
+
+uint32_t short_serial(uint64_t serial) {
+    return static_cast<uint32_t>(std::min<uint64_t>(serial, UINT32_MAX));
+}
+
 }  // namespace
 
 MissingSegments::const_iterator first_needed(const MissingSegments& missing,
@@ -38,19 +48,27 @@ void PointHistory::set_missing_segments(const MissingSegments& missing) {
     missing_segments_ = missing;
 }
 
+void PointHistory::add_extent(const Extent& extent, const BackupName& point) {
+    widen(objects_, extent.key, point);
+    if (key_suffix(extent.key) != kSharedPack) return;
+    Uses& uses = shared_packs_[extent.key];
+    auto at = std::ranges::lower_bound(uses, std::pair(extent.position, 0U));
+    if (at == uses.end() || at->first != extent.position) at = uses.emplace(at, extent.position, 0);
+    at->second = std::max(at->second, short_serial(point.serial));
+}
+
 void PointHistory::add(const RestorePoint& point) {
-    const auto widen = [&name = point.name](auto& spans, const auto& key) {
-        Span& span = spans.try_emplace(key, Span{name, name}).first->second;
-        span = {std::min(span.first, name), std::max(span.last, name)};
-    };
     points_[point.name] = first_needed(missing_segments_, point) == missing_segments_.end()
                               ? State::has_segments
                               : State::lacks_segments;
-    widen(objects_, point.metadata.key);
-    for (const auto& [id, backup] : point.partitions) {
-        for (const Extent& extent : backup->extents) widen(objects_, extent.key);
-        if (backup->kind == PartitionBackup::Kind::segments)
-            widen(log_starts_, std::pair(id, backup->log_start));
+    widen(objects_, point.metadata.key, point.name);
+    for (const auto* backups : {&point.partitions, &point.safe_offsets, &point.awaited_offsets}) {
+        for (const auto& [id, backup] : *backups) {
+            backup->for_each_extent([&](const Extent& extent) { add_extent(extent, point.name); });
+            for (const TailRoot& root : list_roots(*backup)) widen(roots_, root, point.name);
+            if (backup->kind == PartitionBackup::Kind::segments)
+                widen(log_starts_, std::pair(id, backup->log_start), point.name);
+        }
     }
 }
 
@@ -64,6 +82,33 @@ void PointHistory::keep_only(const PointList& list) {
     };
     std::erase_if(objects_, is_unused);
     std::erase_if(log_starts_, is_unused);
+    std::erase_if(roots_, is_unused);
+    std::erase_if(shared_packs_, [this](const auto& one) { return !names(one.first); });
+}
+
+std::vector<TailRoot> PointHistory::roots() const {
+    std::vector<TailRoot> lowest;
+    for (const auto& [root, span] : roots_) {
+        if (lowest.empty() || lowest.back().first != root.first) lowest.push_back(root);
+    }
+    return lowest;
+}
+
+std::optional<std::vector<uint32_t>> PointHistory::used_positions(const std::string& key,
+                                                                  const PointList& list,
+                                                                  uint64_t oldest) const {
+    const auto uses = shared_packs_.find(key);
+    if (uses == shared_packs_.end()) return std::nullopt;
+    const Span& span = objects_.at(key);
+    if (span.first.serial > oldest) return std::nullopt;
+    for (const BackupName& held : list.held) {
+        if (held >= span.first) oldest = std::min(oldest, held.serial);
+    }
+    std::vector<uint32_t> positions;
+    for (const auto& [position, last] : uses->second) {
+        if (last >= short_serial(oldest)) positions.push_back(position);
+    }
+    return positions;
 }
 
 std::map<PartitionId, Offset> PointHistory::log_starts() const {

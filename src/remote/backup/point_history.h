@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // PointHistory: which restore points stay, and what they name. For each object it keeps only the first
-// and the last point that names it, so its size does not grow with the number of points.
+// and the last point that names it, and for each extent in a shared pack the last.
 //
 // Invariants: it never takes an object for unused that an added point names. The newest point, the
 // newest whole one and those that are held never expire.
@@ -8,11 +8,13 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "remote/backup/part_lists.h"
 #include "remote/backup/restore_point.h"
 
 namespace ottla::remote {
@@ -42,6 +44,13 @@ public:
     void keep_only(const PointList& list);
 
     [[nodiscard]] bool names(const std::string& key) const { return objects_.contains(key); }
+    /// The lists of tails that the points name.
+    [[nodiscard]] std::vector<TailRoot> roots() const;
+    /// The positions in a shared pack that a held point may name, or one from the serial `oldest` on, in
+    /// their order. Nothing unless an earlier point, or that one, has named the pack.
+    [[nodiscard]] std::optional<std::vector<uint32_t>> used_positions(const std::string& key,
+                                                                      const PointList& list,
+                                                                      uint64_t oldest) const;
     /// The lowest log start of each partition's segments.
     [[nodiscard]] std::map<PartitionId, Offset> log_starts() const;
     /// The named packs that are not among `packs`, which are sorted by key.
@@ -61,11 +70,18 @@ private:
         BackupName last;
     };
 
+    /// A position, and the serial of the last point that names it.
+    using Uses = std::vector<std::pair<uint32_t, uint32_t>>;
+
+    void add_extent(const Extent& extent, const BackupName& point);
+
     enum class State : uint8_t { corrupt, lacks_segments, has_segments };
 
     MissingSegments missing_segments_;
     std::map<BackupName, State> points_;
     std::map<std::string, Span> objects_;
+    std::map<std::string, Uses> shared_packs_;
+    std::map<TailRoot, Span> roots_;
     std::map<std::pair<PartitionId, Offset>, Span> log_starts_;
 };
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <memory>
 #include <utility>
 
 #include "base/uuid.h"
@@ -18,7 +19,8 @@ bool supersedes(const PartitionBackup& next, const PartitionBackup& before, bool
     if (next.history_start != before.history_start)
         return is_leader && next.history_start > before.history_start;
     if (next.revision <= before.revision) return false;
-    if (next.kind != before.kind) return is_leader;
+    if (!next.has_form_of(before)) return is_leader;
+    if (before.tail && (next.tail ? next.tail->end < before.tail->end : !is_leader)) return false;
     return next.end >= before.end && (is_leader || next.leader_epoch >= before.leader_epoch);
 }
 
@@ -98,13 +100,24 @@ std::optional<BackupLoss> merge_reports(RestorePoint& point,
                 (loss && loss->written >= before->written))
                 continue;
             loss = {fmt::format("{}-{} no longer has all the records below offset {}", topic->name,
-                                id.second.value(), before->end.value()),
+                                id.second.value(), before->records_end().value()),
                     before->written};
         }
     }
     std::erase_if(point.retention,
                   [&](const auto& one) { return image.broker(one.first) == nullptr; });
     return loss;
+}
+
+void drop_tails(RestorePoint& point) {
+    for (auto& [id, backup] : point.partitions) {
+        if (!backup->tail && !backup->has_transactions) continue;
+        PartitionBackup without = *backup;
+        without.tail.reset();
+        without.has_transactions = false;
+        without.writer = 0;  // So that its leader notices.
+        backup = std::make_shared<const PartitionBackup>(std::move(without));
+    }
 }
 
 }  // namespace ottla::remote

@@ -33,5 +33,7 @@ std::map<Uuid, WallTime> purged_topics(const metadata::MetadataImage& image);
 std::optional<BackupLoss> merge_reports(RestorePoint& point,
                                         const metadata::MetadataImage& image,
                                         const std::map<uint64_t, BackupReport>& reports);
+/// Leaves the partitions with what format 1 has.
+void drop_tails(RestorePoint& point);
 
 }  // namespace ottla::remote

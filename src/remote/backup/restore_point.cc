@@ -6,6 +6,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "base/endian.h"
 #include "protocol/wire.h"
 #include "remote/backup/heads.h"
 
@@ -15,6 +16,8 @@ namespace {
 
 constexpr protocol::Lengths kPointLengths = protocol::Lengths::compact;
 constexpr uint32_t kMaxExtentBytes = 1U << 30U;
+constexpr int16_t kTailFormat = 2;
+constexpr int32_t kMaxListLevel = 20;
 
 template <class T, class Struct>
 concept Is = std::same_as<std::remove_const_t<T>, Struct>;
@@ -35,9 +38,52 @@ auto stored_fields(Is<RestorePoint> auto& of) {
     return std::tie(of.owner, of.metadata, of.metadata_epoch, of.retention, of.partitions,
                     of.purged, of.kept_starts, of.missing_packs, of.changes);
 }
+auto stored_fields(Is<TailPart> auto& of) { return std::tie(of.extent, of.level); }
+auto stored_fields(Is<LogTail> auto& of) {
+    return std::tie(of.start, of.end, of.last_epoch, of.complete_at, of.parts, of.recent);
+}
+
+// Those that follow in format 2.
+auto added_fields(Is<PartitionBackup> auto& of) { return std::tie(of.tail, of.has_transactions); }
+auto added_fields(Is<BackupReport> auto& of) { return std::tie(of.passed_barrier, of.leaderships); }
+auto added_fields(Is<RestorePoint> auto& of) {
+    return std::tie(of.safe_offsets, of.awaited_offsets, of.barrier);
+}
+
+int16_t format_of(const PartitionBackups& partitions, bool has_added_fields) {
+    const auto is_new = [](const auto& one) {
+        return one.second->tail || one.second->has_transactions;
+    };
+    return has_added_fields || std::ranges::any_of(partitions, is_new) ? kTailFormat : kHeadFormat;
+}
+
+bool is_valid_part(const TailPart& part) { return part.level >= 0 && part.level <= kMaxListLevel; }
+
+bool is_valid_tail(const LogTail& tail, Offset from) {
+    const auto is_inside = [&tail](const Extent& extent) { return extent.end <= tail.end; };
+    return tail.end >= from && std::ranges::all_of(tail.parts, is_valid_part) &&
+           std::ranges::all_of(tail.parts, is_inside, &TailPart::extent) &&
+           std::ranges::all_of(tail.recent, is_inside);
+}
+
+bool is_valid_backup(const PartitionBackup& backup) {
+    bool fits = true;
+    backup.for_each_extent([&](const Extent& one) { fits = fits && one.size <= kMaxExtentBytes; });
+    return fits && backup.kind <= PartitionBackup::Kind::none && backup.log_start >= Offset{0} &&
+           backup.end >= backup.log_start &&
+           (!backup.tail || (backup.kind != PartitionBackup::Kind::batches &&
+                             is_valid_tail(*backup.tail, backup.end)));
+}
 
 class PointWriter {
 public:
+    explicit PointWriter(int16_t format) : format_(format) {}
+
+    void write(bool value) { out_.int8(value ? 1 : 0); }
+    void write(const std::optional<LogTail>& tail) {
+        write(tail.has_value());
+        if (tail) write(*tail);
+    }
     void write(const Uuid& id) { out_.uuid(id); }
     void write(const PartitionBackupPtr& backup) { write(*backup); }
     void write(PartitionBackup::Kind kind) { out_.int8(static_cast<int8_t>(kind)); }
@@ -62,21 +108,31 @@ public:
             out_.array_size(value.size(), kPointLengths);
             for (const auto& item : value) write(item);
         } else {
-            std::apply([this](const auto&... field) { (this->write(field), ...); },
-                       stored_fields(value));
+            const auto write_all = [this](const auto&... field) { (this->write(field), ...); };
+            std::apply(write_all, stored_fields(value));
+            if constexpr (requires { added_fields(value); }) {
+                if (format_ >= kTailFormat) std::apply(write_all, added_fields(value));
+            }
         }
     }
-    Buffer finish() { return framed_head(out_.finish()); }
+    Buffer finish() { return framed_head(out_.finish(), format_); }
 
 private:
+    const int16_t format_;
     protocol::Writer out_;
     std::map<std::string_view, uint32_t> texts_;
 };
 
 class PointReader {
 public:
-    explicit PointReader(Buffer bytes) : in_(std::move(bytes)) { in_.lift_array_limits(); }
+    PointReader(Buffer bytes, int16_t format) : format_(format), in_(std::move(bytes)) {
+        in_.lift_array_limits();
+    }
 
+    void read(bool& value) { value = in_.int8() != 0; }
+    void read(std::optional<LogTail>& tail) {
+        if (in_.int8() != 0) read(tail.emplace());
+    }
     void read(Uuid& id) { id = in_.uuid(); }
     void read(PartitionBackup::Kind& kind) {
         kind = static_cast<PartitionBackup::Kind>(in_.int8());
@@ -84,10 +140,7 @@ public:
     void read(PartitionBackupPtr& into) {
         PartitionBackup backup;
         read(backup);
-        const auto is_valid = [](const Extent& one) { return one.size <= kMaxExtentBytes; };
-        if (backup.kind > PartitionBackup::Kind::none || backup.log_start < Offset{0} ||
-            backup.end < backup.log_start || !std::ranges::all_of(backup.extents, is_valid))
-            in_.fail("invalid partition");
+        if (!is_valid_backup(backup)) in_.fail("invalid partition");
         into = std::make_shared<const PartitionBackup>(std::move(backup));
     }
     void read(std::string& text) {
@@ -114,7 +167,11 @@ public:
         } else if constexpr (requires { value.begin(); }) {
             read_items<typename T::value_type>(value);
         } else {
-            std::apply([this](auto&... field) { (this->read(field), ...); }, stored_fields(value));
+            const auto read_all = [this](auto&... field) { (this->read(field), ...); };
+            std::apply(read_all, stored_fields(value));
+            if constexpr (requires { added_fields(value); }) {
+                if (format_ >= kTailFormat) std::apply(read_all, added_fields(value));
+            }
         }
     }
     bool is_finished() { return in_.finished().has_value(); }
@@ -129,21 +186,22 @@ private:
         }
     }
 
+    const int16_t format_;
     protocol::Reader in_;
     std::vector<std::string_view> texts_;
 };
 
 template <class T>
-Buffer encode_stored(const T& value) {
-    PointWriter out;
+Buffer encode_stored(const T& value, int16_t format) {
+    PointWriter out(format);
     out.write(value);
     return out.finish();
 }
 
 template <class T>
 Result<T> decode_stored(const Buffer& bytes) {
-    TRY(Buffer fields, head_fields(bytes));
-    PointReader in(std::move(fields));
+    TRY(Buffer fields, head_fields(bytes, kTailFormat));
+    PointReader in(std::move(fields), load_be<int16_t>(bytes.data()));
     T value;
     in.read(value);
     if (!in.is_finished()) return fail(ErrorCode::corrupt, "invalid fields");
@@ -163,6 +221,11 @@ PartitionBackupPtr RestorePoint::find(const PartitionId& id) const {
     return found == partitions.end() ? nullptr : found->second;
 }
 
+PartitionBackupPtr RestorePoint::find_restorable(const PartitionId& id) const {
+    const auto earlier = safe_offsets.find(id);
+    return earlier == safe_offsets.end() ? find(id) : earlier->second;
+}
+
 Offset RestorePoint::kept_start(const PartitionId& id) const {
     if (const auto earlier = kept_starts.find(id); earlier != kept_starts.end())
         return earlier->second;
@@ -170,13 +233,31 @@ Offset RestorePoint::kept_start(const PartitionId& id) const {
     return own && own->kind == PartitionBackup::Kind::segments ? own->log_start : Offset{INT64_MAX};
 }
 
-Buffer encode_point(const RestorePoint& point) { return encode_stored(point); }
-Buffer encode_report(const BackupReport& report) { return encode_stored(report); }
+Buffer encode_point(const RestorePoint& point) {
+    return encode_stored(point, format_of(point.partitions, !point.safe_offsets.empty()));
+}
+Buffer encode_report(const BackupReport& report) {
+    return encode_stored(report, format_of(report.partitions, report.passed_barrier != 0));
+}
 Result<RestorePoint> decode_point(const Buffer& bytes) {
     return decode_stored<RestorePoint>(bytes);
 }
 Result<BackupReport> decode_report(const Buffer& bytes) {
     return decode_stored<BackupReport>(bytes);
+}
+
+Buffer encode_part_list(const std::vector<TailPart>& parts) {
+    return encode_stored(parts, kTailFormat);
+}
+
+Result<std::vector<TailPart>> decode_part_list(const Buffer& bytes, int32_t level) {
+    TRY(std::vector<TailPart> parts, decode_stored<std::vector<TailPart>>(bytes));
+    const auto fits = [level](const TailPart& part) {
+        return is_valid_part(part) && part.level + 1 == level &&
+               part.extent.size <= kMaxExtentBytes;
+    };
+    if (!std::ranges::all_of(parts, fits)) return fail(ErrorCode::corrupt, "invalid list of parts");
+    return parts;
 }
 
 }  // namespace ottla::remote

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -32,6 +33,29 @@ struct Extent {
     auto operator<=>(const Extent&) const = default;
 };
 
+/// A whole object of a tail.
+struct TailPart {
+    Extent extent;
+    /// 0: it has record batches. Otherwise it is a list of parts of the level below.
+    int32_t level = 0;
+    auto operator<=>(const TailPart&) const = default;
+};
+
+/// The committed batches of a log that is not compacted, from where its backup's `end` is: behind the remote
+/// segments, or from the log start. log_tail.h has the rules.
+struct LogTail {
+    /// Where the first extent begins, if that is a recent one. It may have records that were deleted since.
+    Offset start{0};
+    Offset end{0};
+    LeaderEpoch last_epoch = kNoLeaderEpoch;
+    /// When it last reached the last stable offset.
+    WallTime complete_at = kNoTimestamp;
+    std::vector<TailPart> parts;
+    /// Behind the parts, in shared packs.
+    std::vector<Extent> recent;
+    bool operator==(const LogTail&) const = default;
+};
+
 struct PartitionBackup {
     /// What the extents have: a list of remote segments, or record batches.
     enum class Kind : uint8_t { segments, batches, none };
@@ -52,8 +76,28 @@ struct PartitionBackup {
     /// For segments: the producers whose transaction is open at `end` and was aborted later.
     std::vector<ProducerId> aborted;
     std::vector<Extent> extents;
+    // Of format 2.
+    /// Never with the kind `batches`.
+    std::optional<LogTail> tail;
+    /// Of `__consumer_offsets`: transactions commit offsets here (offset_barrier.h).
+    bool has_transactions = false;
 
     [[nodiscard]] uint64_t content_bytes() const;
+    /// With the tail.
+    [[nodiscard]] Offset records_end() const { return tail ? tail->end : end; }
+    /// Their ends can be compared.
+    [[nodiscard]] bool has_form_of(const PartitionBackup& other) const {
+        return kind == other.kind &&
+               (kind != Kind::none || tail.has_value() == other.tail.has_value());
+    }
+    /// Also those of the tail, but not what its lists name.
+    template <class Visit>
+    void for_each_extent(Visit visit) const {
+        for (const Extent& extent : extents) visit(extent);
+        if (!tail) return;
+        for (const TailPart& part : tail->parts) visit(part.extent);
+        for (const Extent& extent : tail->recent) visit(extent);
+    }
     [[nodiscard]] auto version() const { return std::tuple(writer, leader_epoch, revision); }
 };
 
@@ -70,6 +114,10 @@ struct BackupReport {
     PartitionBackups partitions;
     /// Of copies that are under way.
     std::set<std::string> unfinished_packs;
+    // Of format 2.
+    /// The barrier that this broker has passed, or 0, and for which leaderships (offset_barrier.h).
+    uint64_t passed_barrier = 0;
+    uint64_t leaderships = 0;
 };
 
 struct RestorePoint {
@@ -92,16 +140,28 @@ struct RestorePoint {
     /// Their content has to be stored again.
     std::set<std::string> missing_packs;
 
+    // Of format 2 (offset_barrier.h).
+    /// Earlier backups of `__consumer_offsets`, which a restore takes instead of those in `partitions`.
+    PartitionBackups safe_offsets;
+    /// They replace those once all brokers have passed `barrier`. It is 0 without any.
+    PartitionBackups awaited_offsets;
+    uint64_t barrier = 0;
+
     [[nodiscard]] PartitionBackupPtr find(const PartitionId& id) const;
+    /// What a restore brings back.
+    [[nodiscard]] PartitionBackupPtr find_restorable(const PartitionId& id) const;
     /// The lowest log start of the partition's segments in any point.
     [[nodiscard]] Offset kept_start(const PartitionId& id) const;
 };
 using RestorePointPtr = std::shared_ptr<const RestorePoint>;
 
-/// Without the names.
+/// Without the names. They have format 1 unless they need more.
 Buffer encode_point(const RestorePoint& point);
 Buffer encode_report(const BackupReport& report);
 Result<RestorePoint> decode_point(const Buffer& bytes);
 Result<BackupReport> decode_report(const Buffer& bytes);
+Buffer encode_part_list(const std::vector<TailPart>& parts);
+/// Also corrupt unless all parts are of the level below `level`.
+Result<std::vector<TailPart>> decode_part_list(const Buffer& bytes, int32_t level);
 
 }  // namespace ottla::remote

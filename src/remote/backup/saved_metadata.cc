@@ -52,7 +52,8 @@ protocol::PartitionRecord without_replica_state(const protocol::PartitionRecord&
 }  // namespace
 
 bool is_rehearsal(const metadata::MetadataImage& image) {
-    return image.config(metadata::ResourceType::topic, kBackupResource).contains(kRehearsalKey);
+    return image.config(metadata::ResourceType::topic, metadata::kBackupResource)
+        .contains(kRehearsalKey);
 }
 
 metadata::ConfigValues retention_settings(const Settings& settings) {

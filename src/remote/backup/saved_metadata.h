@@ -7,14 +7,14 @@
 #include <map>
 #include <string_view>
 
+#include "metadata/backup.h"
 #include "metadata/delta.h"
 #include "ottla/buffer.h"
 #include "ottla/settings.h"
 
 namespace ottla::remote {
 
-/// This topic resource has the key `rehearsal` in a cluster that must never write to its store.
-inline constexpr std::string_view kBackupResource = "#backup";
+/// metadata::kBackupResource has this key in a cluster that must never write to its store.
 inline constexpr std::string_view kRehearsalKey = "rehearsal";
 bool is_rehearsal(const metadata::MetadataImage& image);
 

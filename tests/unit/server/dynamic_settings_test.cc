@@ -136,6 +136,7 @@ constexpr std::string_view kObeyedElsewhere[] = {
     "log.remote.copy.lag.bytes",
     "log.remote.copy.lag.ms",
     "ottla.backup.compacted.enable",
+    "ottla.backup.continuous",
     "ottla.backup.interval.ms",
     "ottla.backup.retention.ms",
     "ottla.remote.retention.paused",

@@ -55,6 +55,7 @@ public:
     Task<Status> copy(OpenCopies& copies, std::vector<storage::ClosedSegment> segments);
     /// Starts their deletion, and finishes that of those which the backup does not keep.
     Task<Status> remove(remote::RemotePartition partition, std::vector<RemoteSegment> segments);
+    [[nodiscard]] RemoteQuota& quota() { return quota_; }
 
 private:
     /// The segments of one call finish in order.

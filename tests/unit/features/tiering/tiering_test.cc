@@ -69,6 +69,8 @@ protected:
         world_.run_for(2s);
         return code;
     }
+    /// The backup's tail would share the link and the quota with the segments.
+    void upload_only_segments() { ASSERT_EQ(configure({{"ottla.backup.enable", "false"}}), 0); }
     void set_outage(bool is_down) { bucket_.faults.lost = is_down ? 1'000'000 : 0; }
     int64_t objects() const {
         return std::ranges::count_if(bucket_.objects,
@@ -274,6 +276,7 @@ TEST_F(TieredCluster, AClientThatFetchesOnceAMinuteGetsWhatWasDownloadedForIt) {
 }
 
 TEST_F(TieredCluster, ASlowLinkCarriesASegmentOnce) {
+    upload_only_segments();
     bucket_.bytes_per_second = 10'000;
     bucket_.transferred_bytes = 0;
     write_segment(std::string(900'000, 'x'));
@@ -294,6 +297,7 @@ TEST_F(TieredCluster, AnotherBrokerWritesTheRestorePointsIfTheFirstCannot) {
 }
 
 TEST_F(TieredCluster, QuotasDelayUploadsAndEmptyFetches) {
+    upload_only_segments();
     const auto limit = [this](const char* rate) {
         return configure({{"remote.log.manager.copy.max.bytes.per.second", rate},
                           {"remote.log.manager.fetch.max.bytes.per.second", rate}},
