@@ -4,17 +4,19 @@
 #include <algorithm>
 #include <cstdlib>
 #include <iterator>
-#include <string>
 
-#include "base/numbers.h"
 #include "ottla/check.h"
 
 namespace ottla::controller {
 namespace {
 
-constexpr const char* kClockTopic = "__ottla_clock";
 /// The end of the year 9999.
 constexpr int64_t kMaxClockMs = 253'402'300'799'999;
+
+std::optional<WallTime> valid_time(int64_t ms) {
+    if (ms < 0 || ms > kMaxClockMs) return std::nullopt;
+    return WallTime{ms};
+}
 
 }  // namespace
 
@@ -67,8 +69,10 @@ ClockSkew Clocks::worst_skew(BrokerId self, WallTime own, Instant now) const {
 
 protocol::DescribeQuorumRequest clock_request(std::optional<ClockReading> own) {
     protocol::DescribeQuorumRequest request;
-    request.topics.push_back({kClockTopic, {{0}}});
-    if (own) request.topics.push_back({std::to_string(own->time.value()), {{own->node.value()}}});
+    request.ottla_clock = true;
+    if (!own) return request;
+    request.ottla_observer_id = own->node.value();
+    request.ottla_time_ms = own->time.value();
     return request;
 }
 
@@ -78,45 +82,33 @@ bool is_clock_request(const ControllerAsk& request) {
         return false;
     const auto decoded =
         protocol::decode<protocol::DescribeQuorumRequest>(request.body, request.version);
-    return decoded && !decoded->topics.empty() && decoded->topics.front().topic_name == kClockTopic;
+    return decoded && decoded->ottla_clock;
 }
 
 std::optional<ClockReading> reading_in(const ControllerAsk& request) {
     const auto decoded =
         protocol::decode<protocol::DescribeQuorumRequest>(request.body, request.version);
-    if (!decoded || decoded->topics.size() != 2 || decoded->topics.back().partitions.size() != 1)
-        return std::nullopt;
-    const auto ms = whole_number<int64_t>(decoded->topics.back().topic_name);
-    if (!ms || *ms < 0 || *ms > kMaxClockMs) return std::nullopt;
-    return ClockReading{BrokerId{decoded->topics.back().partitions.front().partition_index},
-                        WallTime{*ms}};
+    const std::optional<WallTime> time = valid_time(decoded ? decoded->ottla_time_ms : -1);
+    if (!time) return std::nullopt;
+    return ClockReading{BrokerId{decoded->ottla_observer_id}, *time};
 }
 
 protocol::DescribeQuorumResponse clock_response(const ClusterTime& time) {
+    const auto bounded = [](WallTime one) {
+        return std::clamp<int64_t>(one.value(), 0, kMaxClockMs);
+    };
     protocol::DescribeQuorumResponse response;
-    auto& topic = response.topics.emplace_back();
-    topic.topic_name = kClockTopic;
-    auto& state = topic.partitions.emplace_back().current_voters.emplace_back();
-    state.last_fetch_timestamp = time.own.value();
-    state.last_caught_up_timestamp = time.agreed.value();
-    state.log_end_offset = time.earliest.value_or(kNoTimestamp).value();
+    response.ottla_time_ms = bounded(time.own);
+    response.ottla_agreed_ms = bounded(time.agreed);
+    if (time.earliest) response.ottla_earliest_ms = bounded(*time.earliest);
     return response;
 }
 
 std::optional<ClusterTime> read_clock_response(const protocol::DescribeQuorumResponse& response) {
-    if (response.topics.size() != 1 || response.topics.front().topic_name != kClockTopic ||
-        response.topics.front().partitions.size() != 1)
-        return std::nullopt;
-    const auto& states = response.topics.front().partitions.front().current_voters;
-    if (states.size() != 1) return std::nullopt;
-    const auto bounded = [](int64_t ms) {
-        return WallTime{std::clamp<int64_t>(ms, 0, kMaxClockMs)};
-    };
-    ClusterTime time{bounded(states.front().last_fetch_timestamp),
-                     bounded(states.front().last_caught_up_timestamp),
-                     {}};
-    if (states.front().log_end_offset >= 0) time.earliest = bounded(states.front().log_end_offset);
-    return time;
+    const std::optional<WallTime> own = valid_time(response.ottla_time_ms);
+    const std::optional<WallTime> agreed = valid_time(response.ottla_agreed_ms);
+    if (!own || !agreed) return std::nullopt;
+    return ClusterTime{*own, *agreed, valid_time(response.ottla_earliest_ms)};
 }
 
 }  // namespace ottla::controller

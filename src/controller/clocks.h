@@ -2,8 +2,8 @@
 // Clocks: this node's wall clock, compared with those of the controllers. What Ottla itself expires,
 // such as the trash and restore points, goes by the result.
 //
-// A node requests a controller's clock by a DescribeQuorum of a topic that does not exist. Kafka and
-// older versions respond with an error, and so agree with every clock. A node that is no voter puts its
+// A node requests a controller's clock with tagged fields of DescribeQuorum. Kafka and
+// older versions respond without them, and so agree with every clock. A node that is no voter puts its
 // own clock into the request, since nobody asks it.
 //
 // Invariant: nothing expires before a majority of the voters was heard, or while one of the clocks

@@ -206,10 +206,11 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     } else {
         CO_TRY_STATUS(add_first_users(records));
         records.insert(records.end() - 1, default_trash_retention());
-        records.insert(records.end() - 1,
-                       protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic),
-                                              std::string(metadata::kBackupResource),
-                                              std::string(metadata::kBackupDefaultContinuous), "all"});
+        records.insert(
+            records.end() - 1,
+            protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic),
+                                   std::string(metadata::kBackupResource),
+                                   std::string(metadata::kBackupDefaultContinuous), "all"});
         const std::string mode = options_.settings.text(setting::kOttlaBalancerInitialMode);
         if (mode != "off" && !options_.settings.is_set(setting::kOttlaBalancerMode)) {
             records.insert(records.end() - 1,

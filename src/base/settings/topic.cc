@@ -93,8 +93,7 @@ constexpr Setting kRows[] = {
      "The minimum number of in-sync replicas for a write with acks=all to succeed."},
     {topic_setting::kOttlaBackupEnable, boolean, "true", "", kDynamic,
      "Whether the topic's records are copied to the backup in the remote store. The remote "
-     "segments "
-     "of a tiered topic are restored in any case."},
+     "segments of a tiered topic are restored in any case."},
     {topic_setting::kOttlaDeletionProtection, boolean, "false", "", kDynamic,
      "Whether the cluster refuses to delete the topic or its records, to elect an unclean leader, "
      "and to change a topic or broker setting so that its records would go sooner."},
