@@ -2,6 +2,7 @@
 """Slow links, slow clients and quotas, and what the store is charged for. The limits are on counts."""
 
 import contextlib
+import itertools
 import time
 
 import s3_test
@@ -106,20 +107,36 @@ class Clients(s3_test.OnS3):
 
 class Cost(s3_test.OnS3):
     def test_the_requests_of_the_backup_do_not_grow_with_the_partitions(self):
-        node = self.broker("ottla.backup.interval.ms=1000")
-        create(node, "table", ["cleanup.policy=compact"], 200)
+        node = self.broker("ottla.backup.interval.ms=1000", "ottla.backup.continuous=all")
         producer = kafka.Producer({"bootstrap.servers": node.address})
-        for partitions in (2, 200):
+        for policy in ("compact", "delete"):
+            create(node, policy, [f"cleanup.policy={policy}"], 200)
+        for policy, partitions in itertools.product(("compact", "delete"), (2, 200)):
             self.proxy.counts.clear()
             began = time.monotonic()
             for number in paced(60, 1 / 6):
                 for partition in range(partitions):
-                    producer.produce("table", bytes(1000), str(number), partition=partition)
+                    producer.produce(policy, bytes(1000), str(number), partition=partition)
                 self.assertEqual(producer.flush(60), 0)
             puts, requests = (self.proxy.counts[kind] / (time.monotonic() - began) for kind in ("PUT", "requests"))
-            print(f"{partitions} partitions: {puts:.1f} PUTs and {requests:.1f} requests per interval")
+            print(f"{policy}, {partitions} partitions: {puts:.1f} PUTs and {requests:.1f} requests per interval")
             self.assertTrue(puts < 5 and requests < 15)
-        wait_for_backup(node, "table")
+        wait_for_backup(node, "compact", "delete")
+
+    def test_a_busy_plain_topic_is_uploaded_once_in_large_objects(self):
+        node = self.broker("ottla.backup.interval.ms=4000", "ottla.backup.continuous=all")
+        create(node, "t", [], 2)
+        producer = kafka.Producer({"bootstrap.servers": node.address})
+        self.proxy.counts.clear()
+        for number in paced(320, 1 / 20):
+            for _ in range(64):
+                producer.produce("t", bytes(16384), partition=number % 2)
+            self.assertEqual(producer.flush(60), 0)
+        wait_until(lambda: self.proxy.counts["sent"] > 320 * MIB)
+        times, mib_per_put = self.proxy.counts["sent"] / (320 * MIB), 320 / self.proxy.counts["PUT"]
+        print(f"each byte is uploaded {times:.2f} times, with {mib_per_put:.1f} MiB for each PUT")
+        self.assertTrue(times < 1.2 and mib_per_put > 3)
+        wait_for_backup(node, "t")
 
     def test_offsets_that_are_committed_again_are_not_copied_again(self):
         node = self.broker()

@@ -2,15 +2,17 @@
 """The backup in the remote store can be restored at each step of a rolling upgrade, and of the way back."""
 
 import concurrent.futures
+import contextlib
 import datetime
 import pathlib
 import tempfile
 import unittest
 
 import old_release
-from harness import OTTLA, Broker, cli
+from harness import OTTLA, Broker, cli, run
 from local_cluster import states, wait_until
 from tiered import (
+    CONTINUOUS,
     FAST,
     consume,
     create,
@@ -90,6 +92,57 @@ class Backup(BackupCase):
         self.write(node, 1)
         after = listed()
         self.assertEqual((after[time], after[max(after)]), (offsets, offsets + 2))
+
+
+@unittest.skipUnless(old_release.RELEASE == "0.4.0", "it follows the steps for going back to 0.4.0")
+class BackupOfEveryTopic(BackupCase):
+    def roll(self, cluster, program):
+        for node in cluster.nodes:
+            use(node, program).restart("stop")
+            wait_until(lambda: set(states(cluster).values()) == {"good"})
+            self.write(cluster, 1)
+
+    def rehearsed(self, *topics):
+        drill = Broker(*CONTINUOUS, self.setting)
+        restore(drill, "--rehearse")
+        with drill:
+            self.assert_has_all(drill)
+            return [consume(drill, topic) for topic in topics]
+
+    def point_formats(self):
+        formats = set()
+        for path in self.store.glob(".ottla/points/*.point"):
+            with contextlib.suppress(FileNotFoundError):
+                formats.add(int.from_bytes(path.read_bytes()[:2]))
+        return formats
+
+    def test_plain_topics_need_one_setting_and_the_way_back_one_step(self):
+        cluster = three_nodes(self.setting, base=CONTINUOUS)
+        for node in cluster.nodes:
+            use(node, OLD)
+        self.write(self.enterContext(cluster), 1)
+        for topic, settings in (("plain", []), ("open", ["remote.storage.enable=true"])):
+            create(cluster, topic, settings)
+            produce(cluster, topic, ["old"])
+        self.roll(cluster, OTTLA)
+        wait_for_backup(cluster, "open")
+        self.assertEqual(self.rehearsed("plain", "open"), [[], ["old"]])
+        self.assertIn("because of ottla.backup.continuous=tiered, it leaves out 1 topic(s): plain", doctor(cluster))
+        cli(cluster, "config", "alter", "brokers", "--set", "ottla.backup.continuous=all")
+        wait_for_backup(cluster, "plain")
+        self.assertEqual(self.rehearsed("plain", "open"), [["old"], ["old"]])
+        self.assertIn(2, self.point_formats())
+
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.continuous=off")
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.retention.ms=0")
+        wait_until(lambda: self.point_formats() == {1})
+        cli(cluster, "config", "alter", "brokers", "--unset=ottla.backup.retention.ms")
+        self.roll(cluster, OLD)
+        lose_disks(*cluster.nodes)
+        for node in cluster.nodes:
+            run(OLD, "restore", *node.command()[2:], "--force")
+        cluster.__enter__()
+        self.assert_has_all(cluster)
 
 
 @unittest.skipUnless(old_release.RELEASE == "0.3.0", "only the backup of 0.3.0 has heads instead of restore points")
