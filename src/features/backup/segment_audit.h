@@ -14,7 +14,7 @@
 namespace ottla::backup {
 
 struct SegmentAudit {
-    /// It says nothing of later points.
+    /// The audit does not cover points that were written after this time.
     WallTime started_at = kNoTimestamp;
     remote::MissingSegments missing;
 };

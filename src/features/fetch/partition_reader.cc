@@ -23,8 +23,8 @@ storage::ReadUse use_of(const FetchCaller& caller) {
 }
 
 bool is_mapped(const Chain& records) {
-    const BlockHome* const home = records.pieces().front().block()->home();
-    return home != nullptr && home->file_origin() != nullptr;
+    const auto* const owner = records.pieces().front().block()->home();
+    return owner != nullptr && owner->file_origin() != nullptr;
 }
 
 replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& position) {

@@ -72,7 +72,7 @@ private:
     struct Entry {
         storage::KeptLog log;
         std::optional<Details> details;
-        /// Also if that failed.
+        /// Reading its details has been tried, even if that failed.
         bool is_read = false;
         bool is_being_removed = false;
     };
