@@ -1,5 +1,11 @@
 # When to wake somebody (severity page) and what can wait until morning (severity ticket). What to do then is in
 # docs/ALERTS.md, under the name of the alert.
+#
+# A restart, or a move of a leader, a coordinator or the controller, must not end an alert or start its `for` again:
+# - What can move to another node is aggregated by job, and has no label `instance`.
+# - last_over_time bridges the time for which a node is away.
+# - max_over_time bridges the time that a new process or leader needs to find the fault again.
+# - `x >= 0 or ...` falls back on earlier values only while x is NaN, as it is without a controller.
 groups:
   - name: ottla
     rules:
@@ -16,30 +22,34 @@ groups:
         annotations:
           summary: "The controller quorum has no majority: metadata changes and leader elections are blocked"
       - alert: OttlaVoterDown
-        expr: max by (job) (ottla_cluster_health{check="voters"} > 0)
+        expr: >
+          (max by (job) (ottla_cluster_health{check="voters"}) >= 0
+          or max by (job) (max_over_time(ottla_cluster_health{check="voters"}[2m]))) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "A voter of the metadata quorum is down or lagging; `ottla cluster health` names it"
       - alert: OttlaPartitionsOffline
-        expr: max by (job) (ottla_cluster_offline_partitions) > 0
+        expr: >
+          (max by (job) (ottla_cluster_offline_partitions) >= 0
+          or max by (job) (max_over_time(ottla_cluster_offline_partitions[2m]))) > 0
         for: 30s
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} partitions are offline: they have no leader and cannot be read or written"
       - alert: OttlaTooFewInSync
-        expr: sum by (job) (ottla_under_min_isr_partitions) > 0
+        expr: (max by (job) (ottla_cluster_under_min_isr_partitions) >= 0 or sum by (job) (ottla_under_min_isr_partitions)) > 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} partitions reject writes with acks=all: their ISR is below min.insync.replicas"
       - alert: OttlaDirectoryOffline
-        expr: ottla_log_directory_offline == 1
+        expr: last_over_time(ottla_log_directory_offline[5m]) == 1
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} has failed"
       - alert: OttlaDiskNearlyFull
-        expr: ottla_log_directory_free_bytes / ottla_log_directory_size_bytes < 0.1
+        expr: last_over_time(ottla_log_directory_free_bytes[5m]) / last_over_time(ottla_log_directory_size_bytes[5m]) < 0.1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -51,13 +61,15 @@ groups:
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} will be full within a day"
       - alert: OttlaUnderReplicated
-        expr: max by (job) (ottla_cluster_under_replicated_partitions) > 0
+        expr: >
+          (max by (job) (ottla_cluster_under_replicated_partitions) >= 0
+          or max by (job) (max_over_time(ottla_cluster_under_replicated_partitions[2m]))) > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} partitions are under-replicated"
       - alert: OttlaNotReady
-        expr: ottla_ready == 0
+        expr: last_over_time(ottla_ready[5m]) == 0
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -84,94 +96,121 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} has turned slow"
       - alert: OttlaDamageFound
+        # A node can find damage before its first scrape, and then no counter is seen to increase.
         expr: >
           increase(ottla_storage_damaged_batches_total[1h]) + increase(ottla_storage_damaged_indexes_total[1h])
           + increase(ottla_storage_damaged_states_total[1h]) + increase(ottla_storage_unreadable_files_total[1h]) > 0
+          or (ottla_storage_damaged_batches_total + ottla_storage_damaged_indexes_total + ottla_storage_damaged_states_total
+          + ottla_storage_unreadable_files_total > 0 and time() - process_start_time_seconds < 3600)
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} found corrupt files: check its disk"
       - alert: OttlaCompactionFails
-        expr: ottla_log_cleaner_uncleanable_partitions > 0
+        expr: max_over_time(ottla_log_cleaner_uncleanable_partitions[5m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot compact {{ $value }} partition(s), so they keep growing"
       - alert: OttlaRemoteStoreFails
-        expr: rate(ottla_remote_errors_total[2m]) > 0
+        expr: sum by (job, operation) (rate(ottla_remote_errors_total[2m])) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Tiered storage on {{ $labels.instance }} keeps failing: {{ $labels.operation }}"
+          summary: "Tiered storage keeps failing: {{ $labels.operation }}"
       - alert: OttlaUploadsStalled
-        expr: ottla_remote_stalled_partitions > 0
+        # A new leader waits ten minutes before it calls an upload stalled.
+        expr: >
+          max by (job) (max_over_time(ottla_remote_stalled_partitions[15m])) > 0
+          and max by (job) (max_over_time(ottla_remote_pending_upload_segments[2m])) > 0
         for: 20m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not upload {{ $value }} partition(s), so they fill the disks"
+          summary: "A broker does not upload {{ $value }} partition(s), so they fill the disks"
       - alert: OttlaRestorePointOld
-        expr: ottla_backup_point_age_seconds > 900
+        # A node that starts while the store is away knows no point, and counts from its start.
+        expr: >
+          last_over_time(ottla_backup_point_age_seconds[5m]) > 900
+          or (max_over_time(ottla_backup_point_age_seconds[20m]) > 900 and ottla_backup_points == 0)
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has seen no new restore point for {{ $value | humanizeDuration }}"
       - alert: OttlaMirrorLags
-        expr: ottla_mirror_lag_seconds > 60
+        # A new leader counts from 0.
+        expr: >
+          max by (job) (max_over_time(ottla_mirror_lag_seconds[5m])) > 60
+          and max by (job) (max_over_time(ottla_mirror_lag_seconds[2m])) > 5
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "A mirror on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its source"
+          summary: "A mirror is {{ $value | humanizeDuration }} behind its source"
       - alert: OttlaMirrorIncomplete
-        expr: ottla_mirror_stopped_partitions + ottla_mirror_missed_offsets + ottla_mirror_offsets_after_promotion + ottla_mirror_sync_problems > 0
+        expr: >
+          max by (job) (max_over_time(ottla_mirror_stopped_partitions[2m]) + max_over_time(ottla_mirror_missed_offsets[2m])
+          + max_over_time(ottla_mirror_offsets_after_promotion[2m]) + max_over_time(ottla_mirror_sync_problems[2m])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "A mirror on {{ $labels.instance }} does not copy everything that its source has"
+          summary: "A mirror does not copy everything that its source has"
       - alert: OttlaBackupLags
-        expr: ottla_backup_lag_seconds{source="copy"} > 900 or ottla_backup_lag_seconds{source="segments"} > 86400
+        # A node reports 0 until it has listed the store. After an hour of that, OttlaRestorePointOld has taken over.
+        expr: >
+          max by (job, source) (max_over_time(ottla_backup_lag_seconds{source="copy"}[2m]) > 900
+          or max_over_time(ottla_backup_lag_seconds{source="segments"}[2m]) > 86400
+          or ((max_over_time(ottla_backup_lag_seconds{source="copy"}[1h]) > 900
+          or max_over_time(ottla_backup_lag_seconds{source="segments"}[1h]) > 86400)
+          and ignoring (source) last_over_time(ottla_backup_points[5m]) == 0))
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "The backup lacks records of {{ $labels.instance }} that are {{ $value | humanizeDuration }} old"
+          summary: "The backup lacks records that are {{ $value | humanizeDuration }} old"
       - alert: OttlaRestorePointHeld
-        expr: ottla_backup_held_points > 0
+        expr: >
+          max by (job) (last_over_time(ottla_backup_held_points[5m]) > 0
+          or (max_over_time(ottla_backup_held_points[1h]) and ottla_backup_points == 0)) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The cluster of {{ $labels.instance }} has lost something that a restore point still has"
+          summary: "The cluster has lost something that a restore point still has"
       - alert: OttlaRetentionPaused
-        expr: ottla_remote_retention_paused > 0
+        expr: max by (job) (max_over_time(ottla_remote_retention_paused[2m])) > 0
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} applies no retention to tiered and compacted topics"
+          summary: "No retention is applied to tiered and compacted topics"
       - alert: OttlaBalancerBlocked
-        expr: ottla_balancer_blocked > 0
+        # A new controller waits for ottla.balancer.repair.delay.ms, 15 minutes by default, before it tries a repair.
+        expr: >
+          max by (job, goal) (max_over_time(ottla_balancer_blocked[2m])) > 0
+          or (max by (job, goal) (max_over_time(ottla_balancer_blocked{goal="repair"}[20m])) > 0
+          and on (job) max by (job) (ottla_cluster_under_replicated_partitions) > 0)
         for: 30m
         labels: {severity: ticket}
         annotations:
           summary: "The balancer cannot reach its goal {{ $labels.goal }}"
       - alert: OttlaCertificateEnds
-        expr: (ottla_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        expr: (last_over_time(ottla_certificate_expiry_timestamp_seconds[5m]) > 0) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: OttlaGroupFallsBehind
-        # It lasts through a move of the group's coordinator, when no node or a new one reports the lag.
         expr: >
-          max by (job, group, topic) (last_over_time(ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[90s])) > 600
+          max by (job, group, topic) (max_over_time(ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[2m])) > 600
           and max by (job, group, topic) (deriv(ottla_group_lag_seconds[10m])) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"
       - alert: OttlaQueueLate
-        expr: max by (job, group, topic) (ottla_share_late_seconds) >= 5
-        for: 2m
+        expr: max by (job, group, topic) (max_over_time(ottla_share_late_seconds[1m])) >= 5
+        for: 3m
         labels: {severity: ticket}
         annotations:
           summary: "Group {{ $labels.group }} does not get records of {{ $labels.topic }} that are due"
       - alert: OttlaUncleanElection
-        expr: sum by (job) (increase(ottla_unclean_leader_elections_total[15m])) > 0
+        expr: >
+          sum by (job) (increase(ottla_unclean_leader_elections_total[15m]) > 0
+          or (ottla_unclean_leader_elections_total and time() - process_start_time_seconds < 900)) > 0
         labels: {severity: page}
         annotations:
           summary: "A replica that was not in sync became leader: acknowledged records may be lost"

@@ -45,6 +45,8 @@ struct ProcessUsage {
     uint64_t threads = 0;
     uint64_t max_threads = 0;
     uint64_t refused_threads = 0;
+    uint64_t disk_read_bytes = 0;
+    uint64_t disk_written_bytes = 0;
 };
 
 class ProcessStats {

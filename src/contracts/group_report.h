@@ -2,9 +2,11 @@
 // GroupReporter: the groups of one shard, for metrics. Implemented by features/groups.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "contracts/share_state.h"
@@ -45,6 +47,9 @@ struct GroupActivity {
     std::vector<ShareDelivery> deliveries;
 };
 
+/// By type and state, which are literals.
+using GroupCounts = std::map<std::pair<std::string_view, std::string_view>, size_t>;
+
 class GroupReporter {
 public:
     /// Appends what the loaded coordinators of this shard have.
@@ -53,6 +58,7 @@ public:
     /// The share and streams groups of this shard, and the share partitions that it leads. If the
     /// share coordinators take more than a second, the positions are those of an earlier call.
     [[nodiscard]] virtual Task<GroupActivity> activity() const = 0;
+    [[nodiscard]] virtual Task<GroupCounts> count_groups() const = 0;
     [[nodiscard]] virtual const ShareReporter& share_reporter() const = 0;
     /// Whether a classic group has members. `key` is its partition, on any shard. Nothing unless that is loaded here.
     virtual Task<std::optional<bool>> has_members(PartitionKey key, std::string group) = 0;

@@ -42,6 +42,11 @@ ProcessUsage read_process_usage() {
     if (::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpu) == 0) {
         usage.cpu = std::chrono::seconds(cpu.tv_sec) + std::chrono::nanoseconds(cpu.tv_nsec);
     }
+    if (rusage used{}; ::getrusage(RUSAGE_SELF, &used) == 0) {
+        constexpr uint64_t kRusageBlockBytes = 512;
+        usage.disk_read_bytes = static_cast<uint64_t>(used.ru_inblock) * kRusageBlockBytes;
+        usage.disk_written_bytes = static_cast<uint64_t>(used.ru_oublock) * kRusageBlockBytes;
+    }
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) usage.max_descriptors = limit.rlim_cur;
     std::ifstream("/proc/self/statm") >> usage.virtual_bytes >> usage.resident_bytes;

@@ -294,6 +294,14 @@ Task<Status> Partition::wait_committed(Offset end, LeaderEpoch epoch, Instant de
     co_return Status();
 }
 
+void Partition::stamp_when_durable(OffsetStamp& stamp) {
+    if (durable_waiters_.has_reached(stamp.end)) {
+        stamp.reached_at = runtime_.now();
+    } else {
+        durable_stamps_.push_back(stamp);
+    }
+}
+
 bool Partition::is_committed(Offset end, LeaderEpoch epoch) const {
     return committed_waiters_.has_reached(end) && check_written(epoch) &&
            (!replicas_.is_leading() || replicas_.has_kept_enough());
@@ -343,6 +351,8 @@ void Partition::witness_durable_end() const {
 void Partition::durable_end_moved(storage::Log&, Offset durable_end) {
     witness_durable_end();
     durable_waiters_.release(durable_end);
+    while (!durable_stamps_.empty() && durable_stamps_.front().end <= durable_end)
+        durable_stamps_.pop_front().reached_at = runtime_.now();
     if (replicas_.is_leading()) return act(replicas_.durable(durable_end));
     follow_high_watermark();
     if (may_fetch()) tell_link(&ReplicaLink::follower_moved);

@@ -245,6 +245,8 @@ public:
     Task<Status> wait_durable(Offset end, LeaderEpoch epoch);
     /// acks=all: on stable storage of every in-sync replica; request_timed_out at the deadline.
     Task<Status> wait_committed(Offset end, LeaderEpoch epoch, Instant deadline);
+    /// Sets `stamp.reached_at` when the log is durable up to `stamp.end`.
+    void stamp_when_durable(OffsetStamp& stamp);
     /// wait_committed would succeed at once.
     [[nodiscard]] bool is_committed(Offset end, LeaderEpoch epoch) const;
 
@@ -392,6 +394,7 @@ private:
     uint32_t remote_wakeups_ = 0;
     ReplicaSet replicas_;
     OffsetWaiters durable_waiters_;
+    LinkList<OffsetStamp> durable_stamps_;
     OffsetWaiters committed_waiters_;
     OffsetWaiters deleted_waiters_;  // by low watermark
     FetchWatches watches_;

@@ -55,6 +55,12 @@ private:
     OpList ops_;
 };
 
+/// Records when a partition's end reached an offset, and wakes nobody.
+struct OffsetStamp : Link {
+    Offset end;
+    Instant reached_at = kNever;
+};
+
 /// The end of a partition up to which a fetch reads.
 enum class FetchIsolation : uint8_t {
     log_end,             ///< followers

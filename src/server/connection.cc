@@ -159,7 +159,10 @@ Task<> Connection::read_loop() {
 
 Task<Status> Connection::start_all(std::vector<Buffer> frames) {
     size_t left = bytes_of(frames);
-    if (!frames.empty()) heard_at_ = services_.runtime.now();
+    if (!frames.empty()) {
+        heard_at_ = services_.runtime.now();
+        if (services_.stages != nullptr) read_at_ = services_.stages->now();
+    }
     for (size_t i = 0; i < frames.size(); ++i) {
         left -= frames[i].size();
         CO_TRY_STATUS(co_await start(std::move(frames[i]), std::span(frames).subspan(i + 1)));
@@ -328,6 +331,7 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
         paused_until_ = std::max(paused_until_, services_.runtime.now() + request->throttle);
     }
     if (request->is_metered || first_sequence_ < kOpeningRequests) fit_window_to_quota(*request);
+    const Instant arrived = services_.runtime.now();
     Charge charge;
     if (!answers_.empty() || bytes > kFreeRequestBytes) {
         charge = {&services_.memory.requests(request->request_class), bytes + kRequestOverhead};
@@ -341,7 +345,7 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
     }
     const uint64_t sequence = first_sequence_ + answers_.size();
     CHECK(answers_.size() < services_.limits.in_flight, "requests in flight are bounded");
-    answers_.emplace_back();
+    answers_.emplace_back().timing = start_timing(*request, arrived);
     running_.start(request->flow, request->pipeline);
     services_.runtime.spawn(serve(sequence, *std::move(request), charge));
     co_return Status();
@@ -429,6 +433,24 @@ Task<Status> Connection::take_credit(broker::RequestPool& pool,
     co_return Status();
 }
 
+Connection::Timing Connection::start_timing(const Request& request, Instant arrived) {
+    if (services_.stages == nullptr) return {};
+    const auto* stages = services_.stages->of(request.header.request_api_key, request.request_class);
+    if (stages != nullptr) stages->queue.observe(std::max(read_at_, services_.runtime.now()) - arrived);
+    return {stages, arrived, {}};
+}
+
+/// Without `write_began` there was nothing to send, as with acks=0.
+void Connection::finish_timings(std::optional<Instant> write_began) {
+    if (sending_.empty()) return;
+    const Instant now = services_.stages->now();
+    for (const Timing& timing : sending_) {
+        timing.stages->sending.observe(now - write_began.value_or(now));
+        timing.stages->total.observe(now - timing.arrived);
+    }
+    sending_.clear();
+}
+
 Task<> Connection::serve(uint64_t sequence, Request request, Charge charge) {
     const Gate::Pass pass = inside_.enter();
     const Flow flow = request.flow;
@@ -459,7 +481,8 @@ void Connection::put(uint64_t sequence, Answer answer) {
     unsent_.hold(unsent_.bytes() + held);
     if (answer.pause > Duration()) services_.limit_log.reached(Limit::client_quota);
     paused_until_ = std::max(paused_until_, services_.runtime.now() + answer.pause);
-    slot = {std::move(answer), true, unused_bytes};
+    slot = {std::move(answer), true, unused_bytes, slot.timing};
+    slot.timing.answered = services_.runtime.now();
     changed_.notify_all();
     if (answers_.front().done) writable_.notify_all();
 }
@@ -487,7 +510,9 @@ Task<bool> Connection::write_ready() {
     bool last = false;
     size_t unused_bytes = 0;
     Chain together = take_ready(last, unused_bytes);
+    std::optional<Instant> write_began;
     if (!together.empty()) {
+        if (!sending_.empty()) write_began = services_.stages->now();
         writing_ = true;
         unsent_.wait_for_client(true);
         auto sending = write(std::move(together));
@@ -497,6 +522,7 @@ Task<bool> Connection::write_ready() {
         if (!written) co_return false;
         unsent_.hold(unsent_.bytes() - unused_bytes);
     }
+    finish_timings(write_began);
     changed_.notify_all();
     co_return !last;
 }
@@ -506,6 +532,10 @@ Chain Connection::take_ready(bool& last, size_t& unused_bytes) {
     while (!last && !answers_.empty() && answers_.front().done && together.size() < kWriteBytes) {
         Answer answer = std::move(answers_.front().answer);
         unused_bytes += answers_.front().unused_bytes;
+        if (const Timing& timing = answers_.front().timing; timing.stages != nullptr) {
+            timing.stages->response_queue.observe(services_.runtime.now() - timing.answered);
+            sending_.push_back(timing);
+        }
         answers_.pop_front();
         ++first_sequence_;
         last = answer.close;

@@ -28,6 +28,7 @@
 #include "server/moving_connection.h"
 #include "server/request.h"
 #include "server/request_order.h"
+#include "server/request_stages.h"
 
 namespace ottla::audit {
 class Queue;
@@ -67,6 +68,7 @@ struct ConnectionServices {
     MoveGate* moves = nullptr;      ///< null: connections stay on their shard
     TestFaults faults{};
     const broker::ClientQuotas* quotas = nullptr;  ///< null on a controller listener
+    const RequestStages* stages = nullptr;         ///< null on a controller listener
 };
 
 /// Decides whether a connection is served, once its first request shows who sends it.
@@ -120,11 +122,17 @@ public:
     [[nodiscard]] size_t queued_answer_bytes() const { return unsent_.bytes(); }
 
 private:
+    struct Timing {
+        const ConnectionStages* stages = nullptr;  ///< null: the request is not timed
+        Instant arrived;
+        Instant answered;
+    };
     struct Slot {
         Answer answer;
         bool done = false;
         /// What its blocks hold beyond its bytes; charged until it is sent.
         size_t unused_bytes = 0;
+        Timing timing;
     };
 
     /// Request memory that was taken from a pool.
@@ -165,6 +173,8 @@ private:
     Task<Status> take_credit(broker::RequestPool& pool,
                              size_t cost,
                              std::span<const Buffer> following);
+    Timing start_timing(const Request& request, Instant arrived);
+    void finish_timings(std::optional<Instant> write_began);
     Task<> serve(uint64_t sequence, Request request, Charge charge);
     Task<> write_loop();
     Task<bool> write_ready();
@@ -191,6 +201,8 @@ private:
     size_t stranger_frames_ = 0;
     Session session_;
     Instant heard_at_ = session_.since;
+    Instant read_at_;              // the same moment by the precise clock
+    std::vector<Timing> sending_;  // of the responses in the current write
     protocol::FrameReader frames_;
     std::vector<Buffer> carried_;  // frames from the shard that it came from
     std::unique_ptr<MovingConnection> moving_;

@@ -41,6 +41,7 @@ void Context::count_produced(const broker::PartitionKey& key,
     TrafficCounts& counts = frontend_->counters().traffic(key);
     counts.bytes_in += bytes;
     counts.records_in += records;
+    ++counts.produces;
     if (client_key_ != 0)
         frontend_->clients().count_bytes(client_key_, ClientActivity::kProduced, key.topic_id,
                                          bytes, runtime().now());
@@ -52,6 +53,7 @@ void Context::count_consumed(const broker::PartitionKey& key,
     TrafficCounts& counts = frontend_->counters().traffic(key);
     counts.bytes_out += bytes;
     counts.records_out += records;
+    ++counts.fetches;
     if (client_key_ != 0)
         frontend_->clients().count_bytes(client_key_, ClientActivity::kConsumed, key.topic_id,
                                          bytes, runtime().now());

@@ -17,7 +17,9 @@ Task<bool> FetchPlanner::run(FetchSet& set) {
             const bool has_changed = co_await set.park(missing, deadline);
             if (!has_changed) co_return false;
         }
+        const Instant read_began = runtime_.now();
         const bool has_read = co_await read_within_memory(set);
+        read_time_ += runtime_.now() - read_began;
         const FetchProgress progress = set.progress();
         deadline = options_.limits.deadline;
         if (progress.remote_wait && progress.found_bytes == 0) {

@@ -95,6 +95,8 @@ public:
 
     /// Returns when the set has the results for the response. False: its last wait ended without a change.
     Task<bool> run(FetchSet& set);
+    /// How long `run` has read, or waited for the memory to do so.
+    [[nodiscard]] Duration read_time() const { return read_time_; }
 
 private:
     /// False: no memory was to be had.
@@ -110,6 +112,7 @@ private:
     const Options options_;
     /// `min_bytes`, or less if there is no memory for so much.
     size_t enough_bytes_;
+    Duration read_time_{};
 };
 
 }  // namespace ottla::broker

@@ -57,7 +57,8 @@ void Frontend::on_metadata(const metadata::MetadataImage& image) {
     // Deleted topics are forgotten once they are the majority, so that a deletion takes constant time on average.
     RequestCounters::Topics& counted = counters_->topics();
     if (counted.size() <= 2 * image.topics.size()) return;
-    std::erase_if(counted, [&image](const auto& one) { return image.topic(one.first) == nullptr; });
+    for (auto at = counted.begin(); at != counted.end();)
+        at = image.topic(at->first) == nullptr ? counters_->forget(at) : std::next(at);
 }
 
 }  // namespace ottla::server

@@ -5,6 +5,40 @@
 
 namespace ottla::server {
 
+namespace {
+
+bool is_routine_rejection(ErrorCode code) {
+    switch (code) {
+        case ErrorCode::not_leader_or_follower:
+        case ErrorCode::fenced_leader_epoch:
+        case ErrorCode::unknown_leader_epoch:
+        case ErrorCode::replica_not_available:
+        case ErrorCode::unknown_topic_or_partition:
+        case ErrorCode::unknown_topic_id:
+        case ErrorCode::inconsistent_topic_id:
+        case ErrorCode::kafka_storage_error:
+        case ErrorCode::offset_out_of_range:
+        case ErrorCode::offset_not_available:
+        case ErrorCode::message_too_large:
+        case ErrorCode::record_list_too_large:
+        case ErrorCode::concurrent_transactions:
+        case ErrorCode::topic_authorization_failed: return true;
+        default: return false;
+    }
+}
+
+}  // namespace
+
+void TrafficCounts::reject_produce(ErrorCode code) {
+    ++rejected_produces;
+    if (!is_routine_rejection(code)) ++failed_produces;
+}
+
+void TrafficCounts::reject_fetch(ErrorCode code) {
+    ++rejected_fetches;
+    if (!is_routine_rejection(code)) ++failed_fetches;
+}
+
 TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& other) {
     bytes_in += other.bytes_in;
     records_in += other.records_in;
@@ -12,6 +46,10 @@ TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& other) {
     records_out += other.records_out;
     rejected_produces += other.rejected_produces;
     rejected_fetches += other.rejected_fetches;
+    produces += other.produces;
+    fetches += other.fetches;
+    failed_produces += other.failed_produces;
+    failed_fetches += other.failed_fetches;
     return *this;
 }
 
@@ -20,6 +58,19 @@ TrafficCounts& RequestCounters::traffic(const broker::PartitionKey& key) {
     const auto index = static_cast<size_t>(key.index.value());
     if (index >= partitions.size()) partitions.resize(index + 1);
     return partitions[index];
+}
+
+RequestCounters::Topics::iterator RequestCounters::forget(Topics::iterator topic) {
+    for (const TrafficCounts& counts : topic->second) forgotten_ += counts;
+    return topics_.erase(topic);
+}
+
+TrafficCounts RequestCounters::total() const {
+    TrafficCounts sum = forgotten_;
+    for (const auto& [id, partitions] : topics_) {
+        for (const TrafficCounts& counts : partitions) sum += counts;
+    }
+    return sum;
 }
 
 void RequestCounters::count_errors(protocol::ApiKey api,

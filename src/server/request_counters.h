@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "ottla/result.h"
 #include "protocol/api_key.h"
 #include "shard/placement.h"
 
@@ -28,7 +29,15 @@ struct TrafficCounts {
     uint64_t records_out = 0;
     uint64_t rejected_produces = 0;
     uint64_t rejected_fetches = 0;
+    /// Partitions of requests that carried records.
+    uint64_t produces = 0;
+    uint64_t fetches = 0;
+    /// The rejections that Kafka counts as failures. Those after a leader change, for example, are routine.
+    uint64_t failed_produces = 0;
+    uint64_t failed_fetches = 0;
 
+    void reject_produce(ErrorCode code);
+    void reject_fetch(ErrorCode code);
     TrafficCounts& operator+=(const TrafficCounts& other);
 };
 
@@ -53,6 +62,10 @@ public:
     /// The partition exists.
     TrafficCounts& traffic(const broker::PartitionKey& key);
     [[nodiscard]] Topics& topics() { return topics_; }
+    /// Its counts stay in `total`. Returns the next topic.
+    Topics::iterator forget(Topics::iterator topic);
+    /// Of all topics since the start, so it never falls.
+    [[nodiscard]] TrafficCounts total() const;
 
     void count_error(protocol::ApiKey api, int16_t code) {
         ++apis_.errors[{api, code}];
@@ -73,6 +86,7 @@ public:
 
 private:
     Topics topics_;
+    TrafficCounts forgotten_;
     ApiCounts apis_;
     std::pair<uint64_t, int16_t> uncharged_;
 };

@@ -93,7 +93,9 @@ ShardServer::ShardServer(Frontend& frontend,
       descriptors_(broker::share_descriptors(node_.settings, node_.shard_count)),
       stops_(runtime_),
       inside_(runtime_) {
-    if (!is_for_controllers_) services_.quotas = &frontend_.client_quotas();
+    if (is_for_controllers_) return;
+    services_.quotas = &frontend_.client_quotas();
+    services_.stages = &stages_.emplace(runtime_, frontend_.services().metrics);
 }
 
 Task<Status> ShardServer::serve() {
@@ -317,7 +319,9 @@ Task<> ShardServer::leaves(std::string address, Slot slot) {
     (void)co_await std::move(leaving);
 }
 
-uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string& name) {
+uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream,
+                              const std::string& name,
+                              bool has_moved) {
     const uint64_t id = next_id_++;
     broker::ListenerProtectionPtr protection = protection_of(name);
     std::unique_ptr<Authentication> authentication;
@@ -332,7 +336,7 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
     if (!is_node_listener(name)) connection->mark_client_listener();
     if (frontend_.is_withdrawn() && !is_for_controllers_) connection->close();
     connections_[id].connection = std::move(connection);
-    dispatch_.traffic().connected();
+    dispatch_.traffic().connected(has_moved);
     return id;
 }
 
@@ -344,7 +348,7 @@ Task<> ShardServer::run_connection(uint64_t id) {
     const std::optional<Slot> slot = connections_.at(id).slot;
     connections_.erase(id);
     provisional_.erase(id);
-    dispatch_.traffic().disconnected();
+    dispatch_.traffic().disconnected(/*is_moving=*/moving != nullptr);
     if (!slot) co_return;
     if (moving) {
         const ShardIndex target = moving->target;
@@ -386,7 +390,7 @@ Task<bool> ShardServer::take_over(std::unique_ptr<MovingConnection> moving, Slot
         if (moving->share_sessions) co_await moving->share_sessions->closed(runtime_.shard());
         co_return false;
     }
-    const uint64_t id = welcome(std::move(stream), moving->listener);
+    const uint64_t id = welcome(std::move(stream), moving->listener, /*has_moved=*/true);
     Accepted& accepted = connections_.at(id);
     accepted.slot = slot;
     accepted.connection->resume(std::move(*moving));

@@ -109,7 +109,7 @@ private:
     Task<> turn_away(std::unique_ptr<Stream> stream, Duration patience);
     Task<> leaves(std::string address, Slot slot);
     /// Returns the connection's id; it is not running yet.
-    uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name);
+    uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name, bool has_moved = false);
     /// Null: none.
     [[nodiscard]] broker::ListenerProtectionPtr protection_of(std::string_view listener) const;
     [[nodiscard]] TlsProfilePtr tls_of(std::string_view listener) const;
@@ -119,6 +119,7 @@ private:
     const broker::NodeFacts& node_;
     const broker::MetadataView& metadata_;
     Dispatch dispatch_;
+    std::optional<RequestStages> stages_;
     ConnectionServices services_;
     ConnectionQuota& quota_;
     const ShardIndex quota_shard_;

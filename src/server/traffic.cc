@@ -12,6 +12,8 @@ namespace ottla::server {
 Traffic::Traffic(Metrics& metrics, const ApiTable& apis, bool is_controller_listener) {
     const std::string side = is_controller_listener ? "side=\"controllers\"" : "side=\"clients\"";
     connections_ = &metrics.gauge("ottla_connections", "Open connections.", side);
+    opened_ = &metrics.counter("ottla_connections_opened_total", "Connections accepted.", side);
+    closed_ = &metrics.counter("ottla_connections_closed_total", "Connections closed.", side);
     for (const ApiHandler& api : apis.rows()) {
         const auto key = static_cast<size_t>(api.key);
         const std::string labels = fmt::format(

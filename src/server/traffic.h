@@ -19,8 +19,15 @@ public:
     Traffic& operator=(const Traffic&) = delete;
 
     void answered(const ApiHandler& api, Duration took, size_t asked_bytes, size_t answered_bytes);
-    void connected() { connections_->add(1); }
-    void disconnected() { connections_->add(-1); }
+    /// A connection that moves between shards is neither opened nor closed.
+    void connected(bool has_moved) {
+        connections_->add(1);
+        if (!has_moved) opened_->add();
+    }
+    void disconnected(bool is_moving) {
+        connections_->add(-1);
+        if (!is_moving) closed_->add();
+    }
 
 private:
     struct Row {
@@ -30,6 +37,8 @@ private:
     };
     std::vector<Row> by_key_;  // `times` is null for what is not answered here
     Gauge* connections_;
+    Counter* opened_;
+    Counter* closed_;
 };
 
 }  // namespace ottla::server

@@ -56,7 +56,9 @@ class Metrics(unittest.TestCase):
                 first.succeed("Fetch", 12, {"max_wait_ms": 50, "min_bytes": 9999, "topics": wanted})
                 first.call("DeleteTopics", 3, {"topic_names": ["missing"], "timeout_ms": 9999})
                 found = broker.metrics()
-                first.delete_topic("t")
+                self.assertEqual([name for name in broker.metrics("?topics=false") if "topic=" in name], [])
+                for topic in ("t", "too-many", "other"):
+                    first.delete_topic(topic)
             size = len(three)
             expected = {"bytes_in_total": (4 * size, size), "records_in_total": (12, 3), "size_bytes": (4 * size, size),
                         "bytes_out_total": (2 * size, size), "records_out_total": (6, 3), "log_end_offset": (12, 3),
@@ -75,7 +77,10 @@ class Metrics(unittest.TestCase):
                               '{api="Fetch",error="OFFSET_OUT_OF_RANGE"}': 1,
                               '{api="DeleteTopics",error="UNKNOWN_TOPIC_OR_PARTITION"}': 1})
             self.assertEqual([name for name in broker.metrics() if 'topic="t"' in name], [])
-            self.assertEqual([name for name in broker.metrics("?topics=false") if "topic=" in name], [])
+            totals = {"bytes_in": 4 * size, "records_in": 12, "bytes_out": 2 * size, "produces": 4, "fetches": 2,
+                      "failed_produces": 0, "failed_fetches": 0}
+            self.assertEqual({name: found.get(f'ottla_topic_{name}_total{{topic="t"}}', 0) for name in totals}, totals)
+            self.assertEqual({name: broker.metrics()[f"ottla_{name}_total"] for name in totals}, totals)
 
     def test_throttling_and_the_process(self):
         with Observed() as broker, broker.connect() as client:
@@ -154,6 +159,22 @@ class GroupLag(unittest.TestCase):
                      for node in cluster.nodes]
             ages = re.findall(r"(?m)^ottla_group_lag_seconds\{.*\} (.*)", "".join(pages))
             self.assertEqual([800 <= float(age) < 2000 for age in ages], [True] * 3, ages)
+
+    def test_each_group_has_its_own_age_after_a_restart(self):
+        with Observed("offsets.topic.num.partitions=1") as broker:
+            with broker.connect() as client:
+                client.create_topic("t", 1)
+                for age, count in ((90_000, 1), (80_000, 998), (800, 1)):
+                    client.produce("t", batch([b"x"] * count, timestamp=int((time.time() - age) * 1000)))
+                client.succeed("FindCoordinator", 3, {"key": "g"})
+                for group, offset in (("abandoned", 0), ("stuck", 999)):
+                    client.succeed("OffsetCommit", 8, {"group_id": group, "generation_id_or_member_epoch": -1, "topics": [
+                        {"name": "t", "partitions": [{"partition_index": 0, "committed_offset": offset}]}]})
+            broker.stop()
+            broker.start()
+            age_of = 'ottla_group_lag_seconds{{group="{}",topic="t"}}'.format
+            wait_until(lambda: broker.metrics().get(age_of("abandoned"), 0) >= 90_000)
+            wait_until(lambda: 800 <= broker.metrics()[age_of("stuck")] < 2000, limit=10)
 
 
 if __name__ == "__main__":

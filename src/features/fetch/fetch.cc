@@ -46,6 +46,7 @@ Fetch::Fetch(const Services& services, server::Frontend& frontend, ReplicaStatus
                          replicas.isolation()),
       latency_at_end_(latency_at(services.metrics, R"(position="end")")),
       latency_behind_(latency_at(services.metrics, R"(position="behind")")) {
+    sessions_.count_in(services.metrics);
     frontend.add_apis(*this, server::fetch_apis());
 }
 

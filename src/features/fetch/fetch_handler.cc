@@ -156,7 +156,7 @@ void count_item(const Context& context, const FetchTopic& named, const ShardedFe
         const metadata::TopicPtr topic = find_topic(context, named.name, named.id);
         const PartitionIndex index = item.partition.key.index;
         if (topic && topic->partition(index) != nullptr) {
-            ++counters.traffic({topic->id, index}).rejected_fetches;
+            counters.traffic({topic->id, index}).reject_fetch(item.result.error);
         }
     }
 }
@@ -323,6 +323,10 @@ Task<Fetched> fetch_in_session(FetchContext context,
     const Instant began = context.runtime().now();
     const bool has_read = co_await planner.run(set);
     context.session.reads_at_end = set.was_at_end();
+    context.feature()
+        .reader()
+        .stages(request_class == RequestClass::replication)
+        .observe(context.runtime().now() - arrived, planner.read_time());
     if (!set.caller().is_follower())
         context.feature().latency(set.has_parked()).observe(context.runtime().now() - began);
 
@@ -404,7 +408,11 @@ Task<Answer> serve_fetch(Context untyped, Buffer body) {
     if (repeats) {
         body = Buffer();
         std::optional<Chain> frame = co_await poll->wait_and_repeat(context);
-        if (frame) co_return Answer{.frame = *std::move(frame)};
+        if (frame) {
+            FetchStages& stages = context.feature().reader().stages(/*is_follower=*/false);
+            stages.observe(context.runtime().now() - arrived, Duration());
+            co_return Answer{.frame = *std::move(frame)};
+        }
         body = poll->next_body();
     }
     co_return co_await decode_and_fetch(context, std::move(body), arrived, repeats);

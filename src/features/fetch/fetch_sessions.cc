@@ -204,6 +204,7 @@ bool FetchSessions::make_room(const Worth& newcomer, size_t bytes, Instant now) 
     if (bytes > limits_.bytes) return false;
     while (sessions_.size() >= limits_.sessions || bytes_ + bytes > limits_.bytes) {
         if (!evict_for(newcomer, now)) return false;
+        if (evictions_ != nullptr) evictions_->add();
     }
     return true;
 }
@@ -239,6 +240,7 @@ void FetchSessions::touch(Sessions::iterator at, Instant now) {
     }
     bytes_ += known.session->bytes() - known.bytes;
     known.bytes = known.session->bytes();
+    if (open_ != nullptr) open_->set(std::ssize(sessions_));
 }
 
 void FetchSessions::remove(Sessions::iterator at) {
@@ -247,6 +249,13 @@ void FetchSessions::remove(Sessions::iterator at) {
     young_.erase(at->second.worth);
     bytes_ -= at->second.bytes;
     sessions_.erase(at);
+    if (open_ != nullptr) open_->set(std::ssize(sessions_));
+}
+
+void FetchSessions::count_in(Metrics& metrics) {
+    open_ = &metrics.gauge("ottla_fetch_sessions", "Incremental fetch sessions in the cache.");
+    evictions_ = &metrics.counter("ottla_fetch_session_evictions_total",
+                                  "Fetch sessions that were evicted to make room for others.");
 }
 
 }  // namespace ottla::broker

@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "features/fetch/fetch_partition.h"
+#include "ottla/metrics.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
 
@@ -148,6 +149,8 @@ public:
     /// Under the same id. Without room for it, the client has to open a new session.
     void adopt(int32_t id, Moved moved, Instant now);
 
+    /// Before the first session is opened.
+    void count_in(Metrics& metrics);
     [[nodiscard]] size_t size() const { return sessions_.size(); }
     [[nodiscard]] size_t bytes() const { return bytes_; }
 
@@ -180,6 +183,8 @@ private:
     std::set<Worth> evictable_;  // by whoever is worth more
     std::set<Worth> young_;      // consumers that only followers may evict
     size_t bytes_ = 0;
+    Gauge* open_ = nullptr;
+    Counter* evictions_ = nullptr;
 };
 
 }  // namespace ottla::broker

@@ -88,7 +88,10 @@ Task<std::vector<FollowerFetchResponse::Partition>> FollowerFetchSession::fetch(
     FetchPlanner planner(reader_.runtime(), memory_, limits_, {is_called_off(), wake_event()},
                          {.limits = limits, .memory_deadline = limits.deadline});
     reader_.add_waiter(request.ticket, *this);
+    const Instant began = reader_.runtime().now();
     (void)co_await planner.run(*this);
+    reader_.stages(/*is_follower=*/true)
+        .observe(reader_.runtime().now() - began, planner.read_time());
     reader_.remove_waiter(request.ticket);
     add_noted();
     if (request.epoch == 0) co_await add_remaining();

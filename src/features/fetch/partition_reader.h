@@ -11,6 +11,7 @@
 
 #include "features/fetch/fetch_partition.h"
 #include "replication/partition.h"
+#include "server/request_stages.h"
 #include "shard/services.h"
 #include "shard/shard_router.h"
 
@@ -32,7 +33,11 @@ struct WatchedPartition {
 class PartitionReader final : public Sharded {
 public:
     PartitionReader(const Services& services, ReplicaStatus& replicas)
-        : Sharded(services.router), partitions_(services.partitions), replicas_(replicas) {}
+        : Sharded(services.router),
+          partitions_(services.partitions),
+          replicas_(replicas),
+          consumer_stages_(services.metrics, "FetchConsumer"),
+          follower_stages_(services.metrics, "FetchFollower") {}
 
     /// Reads at most `max_bytes`, or with `at_least_one` a first batch of any size.
     Task<replication::FetchAnswer> read_one(replication::Partition& partition,
@@ -60,6 +65,9 @@ public:
         waiters_[ticket] = &waiter;
     }
     void remove_waiter(uint64_t ticket) { waiters_.erase(ticket); }
+    [[nodiscard]] server::FetchStages& stages(bool is_follower) {
+        return is_follower ? follower_stages_ : consumer_stages_;
+    }
 
 private:
     /// Starts the disk reads of the first partitions, as many as are sure to fit in `max_bytes`.
@@ -70,6 +78,8 @@ private:
     PartitionTable& partitions_;
     ReplicaStatus& replicas_;
     std::map<uint64_t, replication::FetchWaiter*> waiters_;
+    server::FetchStages consumer_stages_;
+    server::FetchStages follower_stages_;
 };
 
 }  // namespace ottla::broker

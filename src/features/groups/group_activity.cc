@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the metrics say about the share groups and streams groups of one shard.
+// What the metrics say about the groups of one shard.
 #include "features/groups/group_coordinators.h"
 #include "features/groups/share/share_groups.h"
 #include "features/groups/share/share_state_driver.h"
@@ -21,6 +21,19 @@ GroupMembership membership_of(const coordinator::StreamsGroup& group) {
 }
 
 }  // namespace
+
+Task<GroupCounts> GroupCoordinators::count_groups() const {
+    GroupCounts counts;
+    for (const PartitionKey& key : led()) {
+        const coordinator::Groups* const groups = co_await readable(key);
+        if (groups == nullptr) continue;
+        const std::vector<coordinator::GroupSummary> summaries = groups->summaries();
+        for (const coordinator::GroupSummary& group : summaries)
+            ++counts[{group.type, group.state}];
+        if (!summaries.empty()) co_await runtime().yield();
+    }
+    co_return counts;
+}
 
 Task<GroupActivity> GroupCoordinators::activity() const {
     GroupActivity result;

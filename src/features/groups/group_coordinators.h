@@ -46,6 +46,7 @@ public:
     Task<> report(std::vector<GroupPosition>& positions,
                   std::vector<GroupRebalances>& rebalances) const override;
     [[nodiscard]] Task<GroupActivity> activity() const override;
+    [[nodiscard]] Task<GroupCounts> count_groups() const override;
     Task<std::optional<bool>> has_members(PartitionKey key, std::string group) override;
     Task<Result<bool>> commit_mirrored(const MirroredGroup& group) override;
 

@@ -55,6 +55,7 @@ class StreamsGroups;
 struct CommitRule;
 struct Committer;
 struct GroupSettings;
+struct GroupSummary;
 struct ShareStateChange;
 struct ShareStatePlan;
 
@@ -177,6 +178,7 @@ public:
     };
     /// For each group, and each cause that it has rebalanced for.
     [[nodiscard]] std::vector<RebalanceCount> rebalance_counts() const;
+    [[nodiscard]] std::vector<GroupSummary> summaries() const;
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const;
     [[nodiscard]] size_t size() const;

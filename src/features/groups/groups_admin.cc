@@ -45,13 +45,17 @@ bool lets_in(const std::set<std::string>& filter, std::string_view word) {
 
 }  // namespace
 
+std::vector<GroupSummary> Groups::summaries() const {
+    std::vector<GroupSummary> all;
+    for (const Type& type : types_) type.groups->list(all);
+    return all;
+}
+
 void Groups::list(Ticket ticket, const ListGroupsRequest& request, Turn turn) const {
     const std::set<std::string> states = plain(request.states_filter);
     const std::set<std::string> types = plain(request.types_filter);
     std::vector<ListGroupsResponse::ListedGroup> listed;
-    std::vector<GroupSummary> all;
-    for (const Type& type : types_) type.groups->list(all);
-    for (GroupSummary& group : all) {
+    for (GroupSummary& group : summaries()) {
         if (!lets_in(states, group.state) || !lets_in(types, group.type)) continue;
         listed.push_back({std::move(group.id), std::move(group.protocol_type),
                           std::string(group.state), std::string(group.type)});

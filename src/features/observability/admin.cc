@@ -11,6 +11,7 @@
 #include "base/version.h"
 #include "config/node_facts.h"
 #include "features/observability/client_series.h"
+#include "features/observability/coordinator_metrics.h"
 #include "features/observability/group_metrics.h"
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
@@ -82,9 +83,6 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
         gauge("ottla_at_min_isr_partitions",
               "Partitions that this node leads whose ISR is exactly min.insync.replicas.",
               view.at_min_isr);
-        gauge("ottla_non_preferred_leaders",
-              "Partitions that this node leads although it is not their preferred leader.",
-              view.non_preferred_leaders);
         for (const auto& [log_dir, bytes] : view.bytes) {
             out.gauge("ottla_log_directory_used_bytes",
                       "Size of the partitions in a log directory, in bytes.",
@@ -105,6 +103,42 @@ void add_replica_lag(const std::vector<ShardView>& views, Exposition& out) {
                   "Largest follower lag, in records, among the partitions that this node leads.",
                   static_cast<double>(lag), label("follower", std::to_string(follower.value())));
     }
+}
+
+Task<> write_short_isrs(Runtime& runtime, const std::vector<ShardView>& views, SeriesWriter& out) {
+    out.begin("ottla_short_isr", "1 for a partition that this node leads whose ISR is in a state.");
+    std::map<std::string_view, size_t> named;
+    server::Slices slices;
+    for (const ShardView& view : views) {
+        for (const auto& [state, name] : view.short_isrs) {
+            if (++named[state] > kMaxNamedIsrs) continue;
+            out.line(fmt::format(R"({},partition="{}",state="{}")", label("topic", name.topic),
+                                 name.partition.value(), state),
+                     uint64_t{1});
+            if (slices.is_over()) co_await runtime.yield();
+        }
+    }
+}
+
+void add_roles(const broker::NodeFacts& config, const health::NodeState& node, Exposition& out) {
+    if (config.is_broker) {
+        // Kafka's numbers for RECOVERY, RUNNING and PENDING_CONTROLLED_SHUTDOWN.
+        int state = 3;
+        if (node.phase == health::Phase::starting) state = 2;
+        if (node.phase == health::Phase::stopping) state = 6;
+        out.gauge("ottla_broker_state", "2 while the broker starts, 3 as it runs, 6 as it stops.",
+                  state);
+    }
+    if (config.is_controller)
+        out.gauge("ottla_controller_role", "1 on a node that has the role controller.", 1);
+    out.gauge("ottla_quorum_leader", "The active controller that this node knows; -1 if none.",
+              node.active_controller.value());
+}
+
+/// It rejects writes, and works otherwise.
+bool is_full(const health::Disk& disk) {
+    const std::optional<health::Condition> fault = health::judge_disk(disk);
+    return !disk.is_offline && fault && health::severity_of(*fault) == health::Verdict::broken;
 }
 
 void add_rebalances(const ShardView& shard, Exposition& out) {
@@ -274,6 +308,12 @@ void Admin::add_cluster(BrokerId active, const ClusterView& view, Exposition& ou
     current("ottla_cluster_under_replicated_partitions",
             "Under-replicated partitions in the cluster; NaN without a controller.",
             cluster.under_replicated.count);
+    current("ottla_cluster_under_min_isr_partitions",
+            "Partitions whose ISR is below min.insync.replicas; NaN without a controller.",
+            cluster.under_min_isr.count);
+    current("ottla_cluster_non_preferred_leaders",
+            "Partitions that their preferred leader does not lead; NaN without a controller.",
+            view.non_preferred_leaders);
     gauge("ottla_under_replicated_partitions", "Under-replicated partitions that this node leads.",
           view.led_under_replicated);
     gauge("ottla_cluster_reassigning_partitions", "Partitions with a reassignment in progress.",
@@ -298,6 +338,7 @@ Task<std::vector<ShardView>> Admin::add_node(const health::NodeState& node, Expo
               label("version", version()));
     out.gauge("ottla_ready", "1 while /health/ready reports that the node is ready.",
               node.why_not_ready().empty() ? 1 : 0);
+    add_roles(node_, node, out);
     const ClusterView counts = co_await health_.count_partitions({});
     add_cluster(node.active_controller, counts, out);
     const health::ClusterState cluster = co_await health_.local_view(node);
@@ -316,6 +357,8 @@ Task<std::vector<ShardView>> Admin::add_node(const health::NodeState& node, Expo
         const std::string labels = label("directory", disk.directory);
         out.gauge("ottla_log_directory_offline", "1 for a log directory that failed.",
                   disk.is_offline ? 1 : 0, labels);
+        out.gauge("ottla_log_directory_full", "1 for a log directory that is too full for writes.",
+                  is_full(disk) ? 1 : 0, labels);
         if (disk.total_bytes == 0) continue;
         out.gauge("ottla_log_directory_free_bytes",
                   "Free space on the disk of a log directory, in bytes.",
@@ -347,7 +390,9 @@ Task<http::Response> Admin::metrics(http::Request request) {
     SeriesWriter series;
     if (request.parameter("topics") != "false") {
         co_await write_topic_metrics(monitor_.frontend(), series, out);
+        co_await write_short_isrs(runtime_, shards, series);
     }
+    if (node_.is_broker) co_await add_coordinator_metrics(monitor_, out);
     co_await write_client_series(runtime_, monitor_.client_metrics(), series);
     std::vector<broker::GroupPosition> positions = co_await write_group_metrics(monitor_, series);
     broker::QueueBacklogs queues = co_await queues_.measure(positions);

@@ -28,6 +28,8 @@ void ClusterView::count(const metadata::Topic& topic,
         state.has_unreachable_isr_member = std::ranges::any_of(partition->isr, is_unreachable);
         partitions.add(topic.name, index.value(), state);
         if (partition->leader == self && state.is_under_replicated()) ++led_under_replicated;
+        if (!partition->replicas.empty() && partition->replicas.front() != partition->leader)
+            ++non_preferred_leaders;
         if (!partition->has_replica(self)) continue;
         ++replicas;
         if (partition->in_isr(self) || contains(partition->adding_replicas, self)) continue;

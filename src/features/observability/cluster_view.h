@@ -18,6 +18,8 @@ struct ClusterView {
     int64_t replicas = 0;  ///< of this node
     health::Tally behind;  ///< of them, those that are not in sync
     int64_t led_under_replicated = 0;
+    /// Partitions of the cluster that their first replica does not lead.
+    int64_t non_preferred_leaders = 0;
 
     /// `unreachable`: the brokers that do not respond.
     void count(const metadata::Topic& topic,

@@ -8,15 +8,28 @@ namespace ottla::admin {
 void EndHistory::see(Instant now, Offset end, Offset needed) {
     // The log was cut: what was behind is another log's.
     while (!samples_.empty() && samples_.back().end > end) samples_.pop_back();
+    first_end_ = samples_.empty() ? end : std::min(first_end_, end);
     samples_.push_back({now, end});
     // The last sample at or below `needed` begins the interval in which it lies.
     while (samples_.size() > 1 && samples_[1].end <= needed) samples_.erase(samples_.begin());
     if (samples_.size() > kMost) thin_out(now);
 }
 
+bool EndHistory::needs_timestamp(Offset offset) const {
+    if (samples_.empty() || offset >= samples_.back().end) return false;
+    if (offset < samples_.front().end) return true;
+    return offset < first_end_ && timestamps_ < kMaxTimestamps &&
+           !std::ranges::binary_search(samples_, offset, {}, &Sample::end);
+}
+
 void EndHistory::add_older(Instant written, Offset offset) {
-    if (!predates(offset)) return;
-    samples_.insert(samples_.begin(), {std::min(written, samples_.front().at), offset});
+    if (!needs_timestamp(offset)) return;
+    ++timestamps_;
+    // Producers choose the timestamps, so those need not be in the order of the offsets.
+    const auto after = std::ranges::upper_bound(samples_, offset, {}, &Sample::end);
+    written = std::min(written, after->at);
+    if (after != samples_.begin()) written = std::max(written, std::prev(after)->at);
+    samples_.insert(after, {written, offset});
     if (samples_.size() > kMost) thin_out(samples_.back().at);
 }
 

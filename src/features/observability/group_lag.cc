@@ -38,11 +38,40 @@ Task<> GroupLag::close() {
     co_await end_offsets_.close();
 }
 
+Task<std::vector<GroupLag::UndatedRecord>> GroupLag::find_undated(
+    const std::vector<broker::GroupPosition>& positions,
+    const Keys& keys,
+    const server::Ends& ends) {
+    std::vector<UndatedRecord> undated;
+    server::Slices slices;
+    // The positions of one group and topic are next to each other.
+    const broker::GroupPosition* previous = nullptr;
+    size_t worst = 0;
+    for (size_t i = 0; i < positions.size(); ++i) {
+        if (slices.is_over()) co_await runtime_.yield();
+        const auto range = ends.find(keys[i]);
+        if (range == ends.end()) continue;
+        const broker::GroupPosition& position = positions[i];
+        const Offset offset = std::max(position.committed, range->second.start);
+        if (offset >= range->second.end || !histories_[keys[i]].needs_timestamp(offset)) continue;
+        undated.push_back({false, range->second.end - offset, keys[i], offset});
+        const bool is_first = previous == nullptr || previous->group != position.group ||
+                              previous->topic != position.topic;
+        previous = &position;
+        if (!is_first && undated.back().lag <= undated[worst].lag) continue;
+        if (!is_first) undated[worst].is_worst = false;
+        worst = undated.size() - 1;
+        undated[worst].is_worst = true;
+    }
+    co_return undated;
+}
+
 Task<> GroupLag::date_records(std::vector<UndatedRecord> records) {
     if (records.empty() || is_closing_ || std::exchange(is_reading_, true)) co_return;
     const size_t count = std::min(records.size(), kMaxTimestampReads);
-    std::ranges::partial_sort(records, records.begin() + static_cast<std::ptrdiff_t>(count),
-                              std::greater(), &UndatedRecord::lag);
+    std::ranges::partial_sort(
+        records, records.begin() + static_cast<std::ptrdiff_t>(count), std::greater(),
+        [](const UndatedRecord& record) { return std::pair(record.is_worst, record.lag); });
     records.resize(count);
     runtime_.spawn(read_timestamps(std::move(records), reads_.enter()));
     if (is_reading_)
@@ -100,15 +129,12 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
         co_await runtime_.yield();
         at = histories_.upper_bound(key);
     }
-    std::vector<UndatedRecord> undated;
     for (const auto& [key, range] : ends) {
         if (slices.is_over()) co_await runtime_.yield();
         // Not an earlier time: another scrape may have added a sample meanwhile.
-        const Offset oldest = std::max(smallest.at(key), range.start);
-        EndHistory& history = histories_[key];
-        history.see(runtime_.now(), range.end, oldest);
-        if (history.predates(oldest)) undated.push_back({range.end - oldest, key, oldest});
+        histories_[key].see(runtime_.now(), range.end, std::max(smallest.at(key), range.start));
     }
+    std::vector<UndatedRecord> undated = co_await find_undated(positions, keys, ends);
     co_await date_records(std::move(undated));
 
     Lags lags;

@@ -2,7 +2,7 @@
 // GroupLag: how far the groups that this node coordinates are behind, in records and in seconds. Where the
 // partitions end is known here for those that have a replica on this node; the leaders of the others are asked, and
 // what does not answer soon is left out of this look. After a restart or a move of the coordinator, the age of the
-// oldest unread record comes from its timestamp, for the partitions with the most lag first.
+// oldest unread record comes from its timestamp, first for each group's worst partition of each topic.
 // Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
 
@@ -21,7 +21,7 @@ namespace ottla::admin {
 /// Of one group in one topic.
 struct Lag {
     int64_t records = 0;
-    Duration age{};  ///< of the oldest record that it has not read
+    Duration age{};            ///< of the oldest record that it has not read
     bool is_measured = false;  ///< in one partition at least
     uint64_t unknown_partitions = 0;
 };
@@ -38,13 +38,20 @@ public:
 
 private:
     using Keys = std::vector<broker::PartitionKey>;
-    /// A record that predates the history of its partition.
+    /// A record whose timestamp the history of its partition needs.
     struct UndatedRecord {
+        /// No other such record of its group and topic has more lag.
+        bool is_worst = false;
         int64_t lag = 0;
         broker::PartitionKey key;
         Offset offset;
     };
 
+    /// `keys` are the partitions of `positions`.
+    Task<std::vector<UndatedRecord>> find_undated(
+        const std::vector<broker::GroupPosition>& positions,
+        const Keys& keys,
+        const server::Ends& ends);
     /// Returns after a second at the latest, and the reads continue.
     Task<> date_records(std::vector<UndatedRecord> records);
     Task<> read_timestamps(std::vector<UndatedRecord> records, Gate::Pass pass);

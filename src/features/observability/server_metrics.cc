@@ -24,12 +24,14 @@ struct BudgetUse {
 
 struct ServerSnapshot {
     server::ApiCounts apis;
+    server::TrafficCounts traffic;
     std::vector<BudgetUse> budgets;
     std::optional<LoopStats> loop;
 };
 
 Task<ServerSnapshot> snapshot_of(server::Frontend& frontend) {
-    ServerSnapshot snapshot{.apis = frontend.counters().apis()};
+    ServerSnapshot snapshot{.apis = frontend.counters().apis(),
+                            .traffic = frontend.counters().total()};
     broker::ConnectionMemory& memory = frontend.memory();
     const auto add_pool = [&](std::string_view name, RequestClass of) {
         snapshot.budgets.push_back(
@@ -105,6 +107,24 @@ void add_api_counts(const server::ApiCounts& apis, Exposition& out) {
     }
 }
 
+/// Unlike a sum over the topics, these do not fall when a topic is deleted.
+void add_traffic(const server::TrafficCounts& traffic, Exposition& out) {
+    const auto counter = [&out](std::string_view name, std::string_view help, uint64_t value) {
+        out.counter(name, help, static_cast<double>(value));
+    };
+    counter("ottla_bytes_in_total", "Bytes that producers wrote.", traffic.bytes_in);
+    counter("ottla_records_in_total", "Records that producers wrote.", traffic.records_in);
+    counter("ottla_bytes_out_total", "Bytes sent to consumers.", traffic.bytes_out);
+    counter("ottla_produces_total", "Partitions of Produce requests that were written.",
+            traffic.produces);
+    counter("ottla_fetches_total", "Partitions of consumers' Fetch requests that got records.",
+            traffic.fetches);
+    counter("ottla_failed_produces_total", "Rejected produces, without the routine errors.",
+            traffic.failed_produces);
+    counter("ottla_failed_fetches_total", "Rejected fetches, without the routine errors.",
+            traffic.failed_fetches);
+}
+
 void add_loop(const std::string& shard, const LoopStats& loop, Exposition& out) {
     const std::string labels = label("shard", shard);
     out.counter("ottla_event_loop_busy_seconds_total", "Time that a shard worked, in seconds.",
@@ -139,6 +159,10 @@ void add_process(const ProcessUsage& usage, WallTime started, Exposition& out) {
               static_cast<double>(usage.open_descriptors));
     out.gauge("process_max_fds", "Limit of open file descriptors.",
               static_cast<double>(usage.max_descriptors));
+    out.counter("ottla_disk_read_bytes_total", "Bytes that the process read from disks.",
+                static_cast<double>(usage.disk_read_bytes));
+    out.counter("ottla_disk_written_bytes_total", "Bytes that the process wrote to disks.",
+                static_cast<double>(usage.disk_written_bytes));
     out.gauge("ottla_threads", "Threads besides the main one and the log writer.",
               static_cast<double>(usage.threads));
     out.gauge("ottla_threads_limit", "Limit of these threads.",
@@ -158,6 +182,7 @@ Task<> add_server_metrics(server::Frontend& frontend, WallTime started, Expositi
         add_api_counts(snapshot.apis, out);
         add_denials(snapshot.apis, out);
         add_failed_logins(node, snapshot.apis, out);
+        if (node.is_broker) add_traffic(snapshot.traffic, out);
         const bool is_control = shard == frontend.router().count();
         if (snapshot.loop)
             add_loop(is_control ? "control" : std::to_string(shard), *snapshot.loop, out);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "config/node_facts.h"
+#include "contracts/partition_state.h"
 #include "metadata/isr_limits.h"
 #include "metadata/slow_disks.h"
 #include "shard/metadata_view.h"
@@ -16,7 +17,28 @@ namespace {
 /// Some tens of microseconds.
 constexpr size_t kPartitionsPerYield = 64;
 
-void count(const replication::Partition& partition, const storage::Log& log, ShardView& view) {
+void count_isr(const replication::Partition& partition,
+               const metadata::MetadataImage& image,
+               ShardView& view) {
+    const TopicPartition& name = partition.log_name();
+    const auto add = [&](int64_t& count, std::string_view state) {
+        if (++count <= int64_t{kMaxNamedIsrs}) view.short_isrs.push_back({state, name});
+    };
+    const replication::ReplicaSet& replicas = partition.replicas();
+    const size_t in_sync = partition.leadership().in_sync_replicas.size();
+    if (!replicas.has_enough_in_sync()) add(view.under_min_isr, "under_min_isr");
+    if (in_sync == replicas.effective_min_in_sync()) add(view.at_min_isr, "at_min_isr");
+    if (in_sync == partition.leadership().replicas.size()) return;
+    // Only the metadata tells the replicas that a reassignment adds from those that are missing.
+    const metadata::Partition* const known = image.partition(name.topic, name.partition);
+    if (known != nullptr && broker::partition_state(*known).is_under_replicated())
+        add(view.under_replicated, "under_replicated");
+}
+
+void count(const replication::Partition& partition,
+           const storage::Log& log,
+           const metadata::MetadataImage& image,
+           ShardView& view) {
     view.bytes[log.log_dir()] += log.size_bytes();
     const replication::ReplicaSet& replicas = partition.replicas();
     if (!replicas.is_leading()) {
@@ -25,10 +47,8 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
     }
     ++view.leaders;
     const replication::Leadership& now = partition.leadership();
-    view.under_min_isr += replicas.has_enough_in_sync() ? 0 : 1;
-    view.at_min_isr += now.in_sync_replicas.size() == replicas.effective_min_in_sync() ? 1 : 0;
+    count_isr(partition, image, view);
     if (now.replicas.size() < 2) return;
-    view.non_preferred_leaders += now.replicas.front() == now.leader ? 0 : 1;
     for (const auto& follower : replicas.observe()) {
         const Offset known = std::max(follower.end, log.log_start());
         int64_t& worst = view.lag[follower.id];
@@ -82,7 +102,7 @@ Task<ShardView> ShardMonitor::view() {
     size_t looked_at = 0;
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
-        count(*at->second, at->second->log(), view);
+        count(*at->second, at->second->log(), frontend_.services().metadata.image(), view);
         ++at;
         if (++looked_at % kPartitionsPerYield != 0) continue;
         co_await runtime().yield();

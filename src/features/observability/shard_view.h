@@ -10,11 +10,21 @@
 
 #include "contracts/client_metrics.h"
 #include "contracts/group_report.h"
+#include "contracts/transaction_report.h"
 #include "health/partitions.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
 
 namespace ottla::admin {
+
+/// The partitions that a node names in each ShortIsr::state.
+inline constexpr size_t kMaxNamedIsrs = 1000;
+
+/// A partition that is led here, and one of the ways in which its ISR is small.
+struct ShortIsr {
+    std::string_view state;
+    TopicPartition name;
+};
 
 struct ShardView {
     int64_t leaders = 0;
@@ -22,8 +32,8 @@ struct ShardView {
     /// Of those led here: too few in sync for acks=all.
     int64_t under_min_isr = 0;
     int64_t at_min_isr = 0;
-    /// Of those led here: the first replica is another broker.
-    int64_t non_preferred_leaders = 0;
+    int64_t under_replicated = 0;
+    std::vector<ShortIsr> short_isrs;
     /// By follower: records that it lacks, in the worst of the partitions led here.
     std::map<BrokerId, int64_t> lag;
     /// By log directory.
@@ -45,13 +55,15 @@ public:
     ShardMonitor(const broker::Services& services,
                  broker::ClientMetricsReporter& clients,
                  server::Frontend& frontend,
-                 const broker::GroupReporter& groups)
+                 const broker::GroupReporter& groups,
+                 const broker::TransactionReporter& transactions)
         : Feature(services),
           partitions_(services.partitions),
           metrics_(services.metrics),
           clients_(clients),
           frontend_(frontend),
-          groups_(groups) {}
+          groups_(groups),
+          transactions_(transactions) {}
 
     Task<ShardView> view();
     Task<ReplicasOutside> replicas_outside();
@@ -62,6 +74,7 @@ public:
     [[nodiscard]] broker::ClientMetricsReporter& client_metrics() const { return clients_; }
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::GroupReporter& groups() const { return groups_; }
+    [[nodiscard]] const broker::TransactionReporter& transactions() const { return transactions_; }
     [[nodiscard]] bool is_withdrawn() const { return frontend_.is_withdrawn(); }
 
 private:
@@ -70,6 +83,7 @@ private:
     broker::ClientMetricsReporter& clients_;
     server::Frontend& frontend_;
     const broker::GroupReporter& groups_;
+    const broker::TransactionReporter& transactions_;
 };
 
 }  // namespace ottla::admin

@@ -16,7 +16,7 @@ using server::TopicStats;
 
 struct TopicFamily {
     std::string_view of_topic;
-    std::string_view of_partition;
+    std::string_view of_partition;  ///< empty if partitions do not have it
     std::string_view help;
     uint64_t (*value)(const TopicStats& row);
     enum : uint8_t { always, with_replica, unless_zero } written;
@@ -41,6 +41,14 @@ constexpr TopicFamily kTopicFamilies[] = {
     {"ottla_topic_rejected_fetches_total", "ottla_partition_rejected_fetches_total",
      "Partitions of consumers' Fetch requests that got an error.",
      [](const TopicStats& row) { return row.traffic.rejected_fetches; }, TopicFamily::unless_zero},
+    {"ottla_topic_produces_total", "", "Partitions of Produce requests that were written.",
+     [](const TopicStats& row) { return row.traffic.produces; }, TopicFamily::unless_zero},
+    {"ottla_topic_fetches_total", "", "Partitions of consumers' Fetch requests that got records.",
+     [](const TopicStats& row) { return row.traffic.fetches; }, TopicFamily::unless_zero},
+    {"ottla_topic_failed_produces_total", "", "Rejected produces, without the routine errors.",
+     [](const TopicStats& row) { return row.traffic.failed_produces; }, TopicFamily::unless_zero},
+    {"ottla_topic_failed_fetches_total", "", "Rejected fetches, without the routine errors.",
+     [](const TopicStats& row) { return row.traffic.failed_fetches; }, TopicFamily::unless_zero},
     {"ottla_topic_size_bytes", "ottla_partition_size_bytes",
      "Size of the replicas on this node, in bytes.",
      [](const TopicStats& row) { return row.size_bytes; }, TopicFamily::with_replica},
@@ -149,6 +157,7 @@ Task<> write_topic_metrics(server::Frontend& frontend, SeriesWriter& series, Exp
     for (const TopicFamily& family : kTopicFamilies) {
         series.begin(family.of_topic, family.help);
         co_await write_family(runtime, family, topics, series);
+        if (family.of_partition.empty()) continue;
         series.begin(family.of_partition, family.help);
         co_await write_family(runtime, family, partitions, series);
     }

@@ -8,6 +8,7 @@
 #include "base/prefetch.h"
 #include "config/node_facts.h"
 #include "features/produce/apis.h"
+#include "server/request_stages.h"
 #include "shard/limit_log.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
@@ -109,7 +110,9 @@ Produce::Produce(const Services& services,
       pacing_(services),
       ignores_queued_(services.node.faults.planted("overtake-queued-batch")),
       late_appends_(runtime()),
-      entering_appends_(runtime()) {
+      entering_appends_(runtime()),
+      disk_times_(server::stage_histogram(services.metrics, "Produce", "disk")),
+      replication_times_(server::stage_histogram(services.metrics, "Produce", "replication")) {
     frontend.add_apis(*this, server::produce_apis());
 }
 
@@ -268,9 +271,24 @@ Task<Status> Produce::append_entering(EnteringAppends::Place place,
     co_return Status();
 }
 
+bool Produce::stamp_when_durable(const std::vector<AppendItem>& items,
+                                 const std::vector<AppendOutcome>& outcomes,
+                                 replication::OffsetStamp& stamp) const {
+    for (size_t i = items.size(); i-- > 0;) {
+        replication::Partition* const partition =
+            outcomes[i] ? partitions_.find(items[i].key) : nullptr;
+        if (partition == nullptr) continue;
+        stamp.end = outcomes[i]->end;
+        partition->stamp_when_durable(stamp);
+        return true;
+    }
+    return false;
+}
+
 Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
                                                  AppendOptions options) {
-    const Instant deadline = runtime().now() + options.timeout;
+    const Instant arrived = runtime().now();
+    const Instant deadline = arrived + options.timeout;
     const WallTime now = runtime().wall_time();
     std::vector<AppendOutcome> outcomes(items.size());
     std::vector<Task<Status>> late;
@@ -296,7 +314,8 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
         }
         item.records.reset();  // The journal has its copy; the frame may go.
     }
-    if (!entering.empty()) {
+    const bool calls_coordinator = !entering.empty();
+    if (calls_coordinator) {
         const ProducerId producer = BatchView(entering.front().item.records->span()).producer_id();
         late.push_back(
             append_entering(entering_appends_.join(producer), std::move(entering), options));
@@ -306,6 +325,10 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
         (void)co_await std::move(all);
     }
     if (options.acks == 0) co_return outcomes;
+    // The wait for a transaction's coordinator is not the disk's time.
+    const Instant began = calls_coordinator ? runtime().now() : arrived;
+    replication::OffsetStamp durable;
+    const bool is_timed = stamp_when_durable(items, outcomes, durable);
     for (size_t i = 0; i < items.size(); ++i) {
         if (!outcomes[i]) continue;
         if (options.acks == -1 && acknowledgements_.is_committed(items[i].key, *outcomes[i]))
@@ -316,6 +339,12 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
             outcomes[i] = std::unexpected(
                 replication::AppendRefusal{std::move(acknowledged.error()), {}, kNoOffset});
         }
+    }
+    if (is_timed) {
+        const Instant ended = runtime().now();
+        const Instant durable_at = options.acks == 1 ? ended : std::min(durable.reached_at, ended);
+        disk_times_.observe(durable_at - began);
+        replication_times_.observe(ended - durable_at);
     }
     co_return outcomes;
 }

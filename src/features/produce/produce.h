@@ -16,6 +16,7 @@
 #include "features/produce/follower_pacing.h"
 #include "features/produce/late_appends.h"
 #include "features/produce/queued_appends.h"
+#include "ottla/metrics.h"
 #include "shard/feature.h"
 
 namespace ottla::server {
@@ -94,6 +95,10 @@ private:
                                  std::vector<EnteringItem> entering,
                                  AppendOptions options);
     void refuse_entry(const EnteringItem& entering, ErrorCode code) const;
+    /// For the last of the items that was appended. False if none was.
+    bool stamp_when_durable(const std::vector<AppendItem>& items,
+                            const std::vector<AppendOutcome>& outcomes,
+                            replication::OffsetStamp& stamp) const;
 
     const MetadataView& metadata_;
     PartitionTable& partitions_;
@@ -109,6 +114,8 @@ private:
     QueuedAppends queued_appends_;
     LateAppends late_appends_;
     EnteringAppends entering_appends_;
+    Histogram& disk_times_;
+    Histogram& replication_times_;
 };
 
 }  // namespace ottla::broker

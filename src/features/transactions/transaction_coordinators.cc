@@ -45,7 +45,18 @@ TransactionCoordinators::TransactionCoordinators(const Services& services,
       partitions_(services.partitions),
       producer_ids_(services),
       markers_(services),
-      peers_(services, markers_) {
+      peers_(services, markers_),
+      commits_(services.metrics.counter("ottla_transaction_commits_total",
+                                        "Transactions that were committed.")),
+      aborts_(services.metrics.counter("ottla_transaction_aborts_total",
+                                       "Transactions that were aborted, for any reason.")),
+      timeouts_(services.metrics.counter("ottla_transaction_timeouts_total",
+                                         "Aborts because of transaction.timeout.ms.")),
+      marker_times_(services.metrics.histogram(
+          "ottla_transaction_marker_duration_seconds",
+          "Time from a transaction's decision until all of its markers were written.")),
+      load_times_(services.metrics.histogram("ottla_transaction_load_duration_seconds",
+                                             "Time to load a partition of __transaction_state.")) {
     frontend.add_apis(*this, server::transaction_apis());
 }
 
@@ -56,7 +67,23 @@ Task<> TransactionCoordinators::stop() {
 }
 
 std::unique_ptr<coordinator::Machine> TransactionCoordinators::make_machine() {
-    return std::make_unique<Transactions>(settings_);
+    return std::make_unique<Transactions>(settings_, &timeouts_);
+}
+
+TransactionCounts TransactionCoordinators::count_transactions() const {
+    const int64_t now_ms = runtime().wall_time().value();
+    TransactionCounts counts;
+    for (const auto& [key, one] : all()) {
+        if (!one->state.is_serving()) continue;
+        const auto& transactions = static_cast<const Transactions&>(*one->machine);
+        counts.ids += transactions.size();
+        counts.open += transactions.open_since().size();
+        const auto oldest = transactions.open_since().lower_bound(WallTime{0});
+        if (oldest == transactions.open_since().end() || oldest->value() > now_ms) continue;
+        counts.oldest_age = std::max<Duration>(counts.oldest_age,
+                                               std::chrono::milliseconds(now_ms - oldest->value()));
+    }
+    return counts;
 }
 
 void TransactionCoordinators::read_settings(const metadata::MetadataImage& image) {
@@ -80,9 +107,11 @@ void TransactionCoordinators::started(One& one) { runtime().spawn(finish_all(one
 
 Task<> TransactionCoordinators::finish_all(One& one) {
     const Gate::Pass inside = one.helpers.enter();
+    const Instant began = runtime().now();
     auto nothing = [](Turn) {};
     auto loading = one.state.tell(nothing);  // It comes behind the log.
     co_await std::move(loading);
+    if (one.state.is_serving()) load_times_.observe(runtime().now() - began);
     auto& transactions = static_cast<Transactions&>(*one.machine);
     uint64_t seen = 0;
     while (one.state.is_serving()) {
@@ -107,13 +136,17 @@ Task<> TransactionCoordinators::finish_all(One& one) {
 Task<> TransactionCoordinators::finish(One& one, Endings endings) {
     const Gate::Pass inside = one.helpers.enter();
     std::vector<uint64_t> done;
+    const Instant began = runtime().now();
     Duration pause = kFirstPause;
     for (int tries = 1; inside && one.state.is_serving(); ++tries) {
         auto writing = write_markers(one, endings, tries < kTriesOfNewTopic);
         co_await std::move(writing);
-        std::erase_if(endings, [&done](const EndingTransaction& ending) {
-            if (ending.partitions.empty()) done.push_back(ending.order);
-            return ending.partitions.empty();
+        std::erase_if(endings, [&](const EndingTransaction& ending) {
+            if (!ending.partitions.empty()) return false;
+            done.push_back(ending.order);
+            (ending.committed ? commits_ : aborts_).add();
+            marker_times_.observe(runtime().now() - began);
+            return true;
         });
         auto telling = tell_finished(one, done);
         const bool is_told = co_await std::move(telling);

@@ -9,6 +9,7 @@
 
 #include "config/internal_topic_names.h"
 #include "contracts/transaction_entry.h"
+#include "contracts/transaction_report.h"
 #include "coordinator/coordinators.h"
 #include "features/transactions/producer_id_allocator.h"
 #include "features/transactions/state/transactions.h"
@@ -27,7 +28,9 @@ struct TransactionLimits {
     Duration patience{};
 };
 
-class TransactionCoordinators final : public Coordinators, public TransactionAdmission {
+class TransactionCoordinators final : public Coordinators,
+                                      public TransactionAdmission,
+                                      public TransactionReporter {
 public:
     TransactionCoordinators(const Services& services, server::Frontend& frontend);
 
@@ -42,6 +45,8 @@ public:
     void route_markers(std::string_view topic, MarkerWriter& writer) override {
         markers_.route(topic, writer);
     }
+
+    [[nodiscard]] TransactionCounts count_transactions() const override;
 
     [[nodiscard]] const TransactionLimits& limits() const { return limits_; }
     /// Other brokers that transactions of this shard have to do with.
@@ -79,6 +84,11 @@ private:
     ProducerIdAllocator producer_ids_;
     TransactionMarkers markers_;
     TransactionPeers peers_;
+    Counter& commits_;
+    Counter& aborts_;
+    Counter& timeouts_;
+    Histogram& marker_times_;
+    Histogram& load_times_;
 };
 
 }  // namespace ottla::broker

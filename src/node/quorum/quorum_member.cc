@@ -28,6 +28,7 @@ QuorumMember::QuorumMember(Lifecycle& lifecycle,
       setup_(std::move(setup)),
       peer_listeners_(broker::peer_listeners(config.settings)),
       events_(metrics),
+      elections_(metrics),
       metrics_(metrics),
       link_(lifecycle.ports(), controller_connection_options(config)),
       peers_(lifecycle.ports(), controller_connection_options(config)),
@@ -159,6 +160,9 @@ Task<> QuorumMember::probe(Endpoint listener,
 
 void QuorumMember::controller_changed(BrokerId active) {
     active_controller_ = active;
+    const BrokerId vote = quorum_ ? quorum_->raft().quorum_state().voted.id : kNoBroker;
+    elections_.controller_changed(active, active == config_.id ? active : vote,
+                                  lifecycle_.runtime().now());
     follow_controllers();
     channel_.leadership_changed();
     observer_->on_leader_changed();

@@ -15,6 +15,7 @@
 #include "controller/event_counters.h"
 #include "node/lifecycle/lifecycle.h"
 #include "node/quorum/quorum_link.h"
+#include "node/quorum/quorum_metrics.h"
 #include "node/quorum/quorum_setup.h"
 #include "peers/controller_channel.h"
 #include "server/controller_office.h"
@@ -93,6 +94,7 @@ private:
     const broker::PeerListeners peer_listeners_;
     Observer* observer_ = nullptr;
     controller::EventCounters events_;
+    QuorumMetrics elections_;
     Metrics& metrics_;
     WireQuorumLink link_;
     std::unique_ptr<controller::ControllerDriver> quorum_;

@@ -5,6 +5,7 @@ write it. And `ottla migrate check` examines Apache Kafka."""
 import difflib
 import json
 import os
+import pathlib
 
 import suite
 
@@ -61,6 +62,12 @@ def migration(checks):
             kafka.overrides = []
             kafka.start()
             suite.until(lambda: not problems(), "a cluster without problems")
+        with checks.check("`ottla migrate check` warns that alerts on Kafka's metrics will go silent"):
+            rows = json.loads(harness.cli(kafka, "migrate", "check", "--output", "json").stdout)
+            found = [row for row in rows if row["check"] == "monitoring"]
+            suite.equal(["warning"], [row["state"] for row in found], f"the monitoring step in {rows}")
+            rules = next(word for word in found[0]["fix"].split() if word.endswith(".yaml"))
+            suite.equal(True, (pathlib.Path(__file__).resolve().parents[3] / rules).is_file(), f"whether {rules} exists")
         with checks.check("`ottla doctor` and our tools work with Apache Kafka"):
             rows = json.loads(harness.cli(kafka, "doctor", "--output", "json", check=False).stdout)
             states = {row["check"]: row["state"] for row in rows if row["check"] != "disk"}

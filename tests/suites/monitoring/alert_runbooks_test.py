@@ -97,7 +97,7 @@ class Runbooks(unittest.TestCase):
         recording.expect("OttlaMirrorIncomplete")
         cli(node, "topic", "delete", "t")
         wait_until(lambda: total(node, "ottla_mirror_") == total(node, "ottla_mirror_partitions") == 1)
-        recording.record(2)
+        recording.record(4)
         recording.expect_quiet("OttlaMirrorLags", "OttlaMirrorIncomplete")
 
     def test_nodes_fail_and_return(self):
@@ -265,7 +265,7 @@ class Runbooks(unittest.TestCase):
         recording.expect("OttlaCompactionFails")
         obstacle.rmdir()
         wait_until(lambda: total(node, "ottla_log_cleaner_removed_bytes_total") > 0)
-        recording.record(2)
+        recording.record(7)
         recording.expect_quiet("OttlaCompactionFails")
 
     def test_the_remote_store_disappears(self):
@@ -333,7 +333,7 @@ class Runbooks(unittest.TestCase):
         tiered.restore(plain, "--release", "now")
         cli(node, "config", "alter", "brokers", "--set", "ottla.remote.retention.paused=false")
         wait_until(lambda: not any(total(node, gauge) for gauge in gauges))
-        recording.record(2)
+        recording.record(4)
         recording.expect_quiet(*alerts)
 
     def test_no_broker_is_left_for_a_lost_replica(self):
@@ -351,7 +351,7 @@ class Runbooks(unittest.TestCase):
         cluster.join()
         wait_until(lambda: total(controller, "ottla_balancer_blocked") == 0
                    and total(controller, "ottla_cluster_under_replicated") == 0)
-        recording.record()
+        recording.record(4)
         recording.expect_quiet("OttlaBalancerBlocked")
 
     def test_records_are_too_large(self):

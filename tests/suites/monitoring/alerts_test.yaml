@@ -90,6 +90,8 @@ tests:
         values: '0 1 1 1 1 1 2+5x40'
       - series: 'ottla_remote_stalled_partitions{instance="a"}'
         values: '0x15 3x30'
+      - series: 'ottla_remote_pending_upload_segments{instance="a"}'
+        values: '9x46'
     alert_rule_test:
       - eval_time: 13m
         alertname: OttlaRemoteStoreFails
@@ -97,13 +99,13 @@ tests:
       - eval_time: 17m
         alertname: OttlaRemoteStoreFails
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: a, operation: upload}
-            exp_annotations: {summary: "Tiered storage on a keeps failing: upload"}
+          - exp_labels: {severity: ticket, operation: upload}
+            exp_annotations: {summary: "Tiered storage keeps failing: upload"}
       - eval_time: 40m
         alertname: OttlaUploadsStalled
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: a}
-            exp_annotations: {summary: "a does not upload 3 partition(s), so they fill the disks"}
+          - exp_labels: {severity: ticket}
+            exp_annotations: {summary: "A broker does not upload 3 partition(s), so they fill the disks"}
   - interval: 1m
     input_series:
       - series: 'ottla_backup_point_age_seconds{instance="a"}'
@@ -125,18 +127,18 @@ tests:
       - eval_time: 65m
         alertname: OttlaBackupLags
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: a, source: copy}
-            exp_annotations: {summary: "The backup lacks records of a that are 1h 0m 0s old"}
+          - exp_labels: {severity: ticket, source: copy}
+            exp_annotations: {summary: "The backup lacks records that are 1h 0m 0s old"}
       - eval_time: 65m
         alertname: OttlaRestorePointHeld
         exp_alerts:
-          - exp_labels: {severity: page, instance: a}
-            exp_annotations: {summary: "The cluster of a has lost something that a restore point still has"}
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "The cluster has lost something that a restore point still has"}
       - eval_time: 65m
         alertname: OttlaRetentionPaused
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: a}
-            exp_annotations: {summary: "a applies no retention to tiered and compacted topics"}
+          - exp_labels: {severity: ticket}
+            exp_annotations: {summary: "No retention is applied to tiered and compacted topics"}
   - interval: 1m
     input_series:
       - series: 'ottla_balancer_blocked{instance="a",goal="repair"}'
@@ -145,5 +147,5 @@ tests:
       - eval_time: 31m
         alertname: OttlaBalancerBlocked
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: a, goal: repair}
+          - exp_labels: {severity: ticket, goal: repair}
             exp_annotations: {summary: "The balancer cannot reach its goal repair"}

@@ -1,16 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Alerts in Kafka's metric names, over the recording rules and the scrapes of real nodes."""
-import pathlib
+"""The recording rules with Kafka's metric names, over the scrapes of real nodes."""
+import contextlib
 import re
 import unittest
 
 from alert_runbooks_test import Node, create_on, write
+from coordinator_metrics_test import ONE_PARTITION, begin_transaction, end_transaction
 from harness import cli
-from local_cluster import LocalCluster, is_ready, wait_until
+from local_cluster import LocalCluster, wait_until
+from messages import Connection
 from recording import RULES, Recording, total
+from wire import batch
 
 NAMES = RULES.with_name("kafka-names.yaml")
-ALERTS = pathlib.Path(__file__).with_name("kafka_alerts.yaml")
+
+
+def exceed_quotas(node):
+    """Each request has its own connection, which the earlier throttling does not pause."""
+    for request in (lambda client: client.produce("t", batch([bytes(1000)])), lambda client: client.fetch("t", 0, 0),
+                    lambda client: client.call("Metadata", 12, {"topics": None})):
+        with contextlib.closing(Connection(node.port)) as client:
+            client.client_id = "limited"
+            request(client)
 
 
 class RecordingRules(unittest.TestCase):
@@ -19,45 +30,54 @@ class RecordingRules(unittest.TestCase):
         self.assertEqual(chart.read_bytes(), NAMES.read_bytes())
 
     def test_every_rule_records_something(self):
-        with LocalCluster() as cluster, Node("ottla.metrics.partition.topics=*") as single:
-            first = cluster.nodes[0]
-            create_on(first, "t", [1, 2, 3], 2)
-            wait_until(lambda: write(first, "t") == 0)
-            cli(single, "produce", "t", stdin=b"x\n")
-            self.assertNotEqual(write(first, "missing", partition=9), 0)
-            recording = Recording(*cluster.nodes, single, rule_files=[NAMES])
-            recording.repeat(lambda: write(first, "t"), minutes=3)
+        with Node("ottla.metrics.partition.topics=*", *ONE_PARTITION) as node:
+            client = self.enterContext(contextlib.closing(Connection(node.port)))
+            client.create_topic("t", 1)
+            self.assertNotEqual(write(node, "t", partition=9), 0)
+            cli(node, "quota", "set", "producer_byte_rate=1", "consumer_byte_rate=1", "request_percentage=0.00001",
+                "--client-id", "limited")
+
+            def work():
+                end_transaction(client, begin_transaction(client, "id"), commit=True)
+                exceed_quotas(node)
+
+            recording = Recording(node, rule_files=[NAMES])
+            recording.repeat(work, minutes=4)
             recording.expect_series(*set(re.findall("record: (.*)", NAMES.read_text(encoding="utf-8"))))
+            for stage in ("total", "requestqueue", "local", "remote", "responsequeue", "responsesend"):
+                for request in ("Produce", "Fetch", "FetchConsumer"):
+                    recording.expect_value(
+                        f'count(kafka_network_requestmetrics_{stage}timems{{request="{request}",quantile="0.99"}})', 1)
             recording.verify()
 
-    def test_alerts_fire_while_nodes_are_down(self):
-        cluster = self.enterContext(LocalCluster())
-        first, second, third = cluster.nodes
-        wait_until(lambda: all(map(is_ready, cluster.nodes)))
-        create_on(first, "everywhere", [1, 2, 3], 3)
-        create_on(first, "moves", [3, 1, 2], 2)
-        create_on(first, "stays", [1, 2, 3], 2)
-        create_on(first, "single", [3], 1)
-        wait_until(lambda: write(first, "everywhere") == 0 and sum(
-            total(node, "ottla_leaders") for node in cluster.nodes) == 4)
-        recording = Recording(*cluster.nodes, rule_files=[NAMES, ALERTS])
-        recording.record(3)
-        everything = set(re.findall("alert: (.*)", ALERTS.read_text(encoding="utf-8")))
-        # A partition with one replica is always at its min ISR, and so is `everywhere`.
-        recording.expect_quiet(*everything - {"TwoAtMinIsr"})
-        recording.expect("TwoAtMinIsr")
-
-        third.kill()
-        wait_until(lambda: all(total(node, "ottla_cluster_offline_partitions") == 1 and is_ready(node)
-                               for node in (first, second)) and total(first, "ottla_under_min_isr") == 1)
-        self.assertNotEqual(write(first, "everywhere"), 0)
+    def test_a_node_has_the_series_of_its_roles(self):
+        cluster = LocalCluster(1)
+        controller = cluster.nodes[0]
+        controller.overrides += ["process.roles=controller", f"listeners=CONTROLLER://127.0.0.1:{controller.port + 1}"]
+        broker = self.enterContext(cluster).join()
+        cluster.join()
+        create_on(broker, "t", [2, 3], 1)
+        wait_until(lambda: write(broker, "t") == 0
+                   and total(broker, 'ottla_response_duration_seconds_count{request="FetchFollower"}') > 0)
+        recording = Recording(*cluster.nodes, rule_files=[NAMES])
         recording.record(2)
-        of_two = {"NoSingleController", "BrokerNotRunning"}
-        recording.expect(*everything - of_two - {"LogDirectoryOffline"})
-        recording.expect_quiet(*of_two)
-
-        second.kill()
-        wait_until(lambda: total(first, "ottla_controller_known") == 0 and not is_ready(first))
-        recording.record(2)
-        recording.expect(*of_two)
+        for name, instances in (("controller_kafkacontroller_activecontrollercount", "0"),
+                                ("controller_kafkacontroller_offlinepartitionscount", "0"),
+                                ("server_replicamanager_leadercount", "12"), ("server_kafkaserver_brokerstate", "12"),
+                                ("cluster_partition_underminisr", "12"),
+                                ('server_raftmetrics_current_state{current_state="observer"}', "12"),
+                                ('network_requestmetrics_requests_total{request="FetchFollower"}', "1")):
+            recording.expect_value(f"count(kafka_{name})", len(instances))
+            recording.expect_value(f'count(kafka_{name} and on (instance) ottla_ready{{instance=~"[{instances}]"}})',
+                                   len(instances))
         recording.verify()
+
+    def test_partitions_beyond_the_named_ones_are_still_counted(self):
+        with Node() as node:
+            cli(node, "topic", "create", "t", "--partitions", "1010")
+            wait_until(lambda: total(node, "ottla_at_min_isr_partitions") == 1010)
+            recording = Recording(node, rule_files=[NAMES])
+            recording.record(2)
+            recording.expect_value('count(kafka_cluster_partition_atminisr{topic="t"})', 1000)
+            recording.expect_value("sum(kafka_cluster_partition_atminisr)", 1010)
+            recording.verify()

@@ -19,4 +19,9 @@ spec:
     - port: admin
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval | quote }}
+      # A pod gets a new address when it restarts, which would end its alerts.
+      relabelings:
+        - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_name]
+          separator: /
+          targetLabel: instance
 {{- end }}

@@ -199,6 +199,7 @@ void Transactions::abort_overdue(const std::string& id, Turn turn) {
         "aborting the transaction of {} (producer {}, epoch {}): it was open for longer than its "
         "transaction.timeout.ms of {} ms",
         in_quotes(id), open->producer.id.value(), open->producer.epoch.value(), open->timeout_ms));
+    if (timeouts_ != nullptr) timeouts_->add();
     Decision decision;
     decision.next = abort_by_coordinator(*open, settings_.version, turn.moment.wall);
     write(id, std::move(decision), std::nullopt, turn);
@@ -233,6 +234,18 @@ ProducerEpoch Transactions::last_epoch_of(const std::string& id,
     return is_own ? continued_->from : kNoProducerEpoch;
 }
 
+void Transactions::track_open(const Transaction& before, const Transaction& next) {
+    const auto began = [](const Transaction& one) {
+        const bool is_open = one.is(ongoing) || (one.is_ending() && !one.partitions.empty());
+        return is_open ? std::optional(one.started) : std::nullopt;
+    };
+    const std::optional<WallTime> old_start = began(before);
+    const std::optional<WallTime> new_start = began(next);
+    if (old_start == new_start) return;
+    if (old_start) open_since_.erase(open_since_.find(*old_start));
+    if (new_start) open_since_.insert(*new_start);
+}
+
 Status Transactions::replay(const RecordPlace& place, const StateRecord& record) {
     end_ = place.offset + 1;
     TRY(const std::optional<std::string> id, transactional_id(record));
@@ -241,12 +254,14 @@ Status Transactions::replay(const RecordPlace& place, const StateRecord& record)
         const auto found = known_.find(*id);
         if (found == known_.end()) return {};
         endings_.erase(found->second.order);
+        track_open(found->second.known.transaction, {});
         known_.erase(found);
         return {};
     }
     TRY(Transaction next, read_transaction(*record.value));
     Entry& entry = known_[*id];
     entry.known.last_epoch = last_epoch_of(*id, entry.known, next);
+    track_open(entry.known.transaction, next);
     entry.known.transaction = std::move(next);
     entry.end = end_;
     endings_.erase(std::exchange(entry.order, 0));

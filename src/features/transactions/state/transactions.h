@@ -17,12 +17,14 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "coordinator/deadlines.h"
 #include "coordinator/periodic_walk.h"
 #include "features/transactions/state/transaction_rules.h"
+#include "ottla/metrics.h"
 #include "protocol/describe_transactions.h"
 #include "protocol/list_transactions.h"
 
@@ -51,7 +53,8 @@ struct EndingTransaction {
 class Transactions final : public Machine {
 public:
     /// `settings` may change and outlive this.
-    explicit Transactions(const TransactionSettings& settings) : settings_(settings) {}
+    explicit Transactions(const TransactionSettings& settings, Counter* timeouts = nullptr)
+        : settings_(settings), timeouts_(timeouts) {}
 
     /// TransactionAnswer
     void answer(Ticket ticket, const InitAsk& ask, Duration patience, Turn turn);
@@ -82,6 +85,8 @@ public:
 
     [[nodiscard]] const Transaction* find(const std::string& id) const;
     [[nodiscard]] size_t size() const { return known_.size(); }
+    /// When each transaction began that is open or still lacks markers.
+    [[nodiscard]] const std::multiset<WallTime>& open_since() const { return open_since_; }
 
 private:
     struct Entry {
@@ -113,8 +118,11 @@ private:
                                               const KnownTransaction& before,
                                               const Transaction& next) const;
     [[nodiscard]] const KnownTransaction* known(const std::string& id) const;
+    void track_open(const Transaction& before, const Transaction& next);
 
     const TransactionSettings& settings_;
+    Counter* timeouts_;
+    std::multiset<WallTime> open_since_;
     std::map<std::string, Entry, std::less<>> known_;
     /// By the order of their decisions.
     std::map<uint64_t, std::string> endings_;

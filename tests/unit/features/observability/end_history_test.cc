@@ -29,14 +29,37 @@ TEST(EndHistory, WhatWasThereBeforeTheFirstLookIsAsOldAsThat) {
 TEST(EndHistory, OneTimestampDatesWhatWasThereBeforeTheFirstLook) {
     EndHistory history;
     history.see(at(5s), Offset{110}, Offset{10});
-    EXPECT_TRUE(history.predates(Offset{10}));
+    EXPECT_TRUE(history.needs_timestamp(Offset{10}));
     history.add_older(at(-795s), Offset{10});
     history.see(at(12s), Offset{110}, Offset{10});
-    EXPECT_FALSE(history.predates(Offset{10}));
+    EXPECT_FALSE(history.needs_timestamp(Offset{10}));
     EXPECT_EQ(history.age(at(12s), Offset{10}), 807s);
     EXPECT_EQ(history.age(at(12s), Offset{60}), 407s);
     history.add_older(at(12s), Offset{0});
     EXPECT_EQ(history.age(at(12s), Offset{0}), 807s) << "no younger than the records after it";
+}
+
+TEST(EndHistory, EachGroupOfAPartitionGetsItsOwnTimestamp) {
+    EndHistory history;
+    history.see(at(0s), Offset{1000}, Offset{0});
+    history.add_older(at(-9000s), Offset{0});
+    EXPECT_TRUE(history.needs_timestamp(Offset{990}));
+    history.add_older(at(-807s), Offset{990});
+    EXPECT_EQ(history.age(at(0s), Offset{990}), 807s) << "an even rate would give 90 s";
+    history.add_older(at(-9999s), Offset{995});
+    EXPECT_EQ(history.age(at(0s), Offset{995}), 807s) << "no older than the records before it";
+    EXPECT_FALSE(history.needs_timestamp(Offset{1000}));
+}
+
+TEST(EndHistory, AGroupThatMovesCausesFewReads) {
+    EndHistory history;
+    size_t reads = 0;
+    for (int64_t offset = 0; offset < 100; ++offset) {
+        history.see(at(std::chrono::seconds(offset)), Offset{1000}, Offset{offset});
+        if (history.needs_timestamp(Offset{offset})) ++reads;
+        history.add_older(at(std::chrono::seconds(offset - 1000)), Offset{offset});
+    }
+    EXPECT_EQ(reads, EndHistory::kMaxTimestamps);
 }
 
 TEST(EndHistory, ALogThatWasCutBeginsAnew) {
