@@ -70,7 +70,7 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& calls = shard.add<console::Calls>(frontend, health, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
-    shard.add<broker::Administration>(frontend, replicas, forwarded, health, node)
+    shard.add<broker::Administration>(frontend, replicas, forwarded, calls, health, node)
         .set_purges(purges);
     return {frontend, produce, remote_logs};
 }

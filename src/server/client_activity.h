@@ -2,7 +2,10 @@
 // ClientActivity: who sends requests to one shard, and what they cause. A client is a principal, a client id, an address and a
 // software version; its connections count together.
 //
-// Bounds: two tables of fixed size, for clients and for their topics. A newcomer replaces the least busy of eight entries,
+// A client may take a new id for each connection. So the first seconds of every id also count for its source, which is
+// the client without the id. A source with many ids that lasted no longer is listed in their place.
+//
+// Bounds: tables of fixed size, for clients, sources and topics. A newcomer replaces the least busy of eight entries,
 // so any number of idle or short-lived clients cannot push a busy one out. Known clients cause no allocation.
 // pure
 #pragma once
@@ -77,16 +80,30 @@ public:
     static constexpr size_t kRequests = 2;
     static constexpr size_t kErrors = 3;
     static constexpr size_t kThrottleMs = 4;
+    /// client::Work::other_ns.
+    static constexpr size_t kOtherWorkNs = 5;
 
     static constexpr size_t kMaxClients = 2048;
+    static constexpr size_t kMaxSources = 512;
     static constexpr size_t kMaxTopicUses = 8192;
     static constexpr size_t kMaxNameBytes = 256;
     /// An entry that has been idle for longer is not listed.
     static constexpr Duration kRetention = std::chrono::minutes(15);
+    /// An id is short-lived until it sends a request this long after its first one.
+    static constexpr Duration kShortLife = std::chrono::seconds(2);
+    /// From this many short-lived ids on, their source is listed instead.
+    static constexpr uint64_t kManyIds = 32;
+    /// Session::activity_hash after only the first ApiVersions request.
+    static constexpr uint64_t kGreeted = 2;
 
+    /// Or a source.
     struct Client {
         uint64_t key = 0;
-        RecentCounts<kThrottleMs + 1> counts;
+        /// The key of its source while its id is short-lived, and otherwise 0.
+        uint64_t source = 0;
+        RecentCounts<kOtherWorkNs + 1> counts;
+        /// Only a source has any. Its `client_id` is the latest of them.
+        uint64_t short_lived_ids = 0;
         std::string principal;
         std::string client_id;
         bool is_cut = false;
@@ -104,19 +121,22 @@ public:
         [[nodiscard]] uint64_t weight(Instant now) const;
     };
 
-    /// Of all but the client id, which can differ between the requests of a connection. Never 0.
+    /// Of all but the client id, which can differ between the requests of a connection.
     static uint64_t hash_connection(const ClientName& name);
-    /// Returns the client's key, which is the same on all shards and never 0.
+    static bool is_hash(uint64_t value) { return value != 0 && value != kGreeted; }
+    /// It is the same on all shards, and never 0.
+    static uint64_t key_of(uint64_t connection_hash, std::string_view client_id);
+    /// Returns the client's key.
     uint64_t count_request(uint64_t connection_hash, const ClientName& name, Instant now);
     // These do nothing if the key is 0, or the client was replaced meanwhile.
     void count_bytes(uint64_t key, size_t which, const Uuid& topic, uint64_t bytes, Instant now);
     void count_errors(uint64_t key, uint64_t count, int16_t last, Instant now);
     void count_throttling(uint64_t key, Duration time, Instant now);
+    void count_work(uint64_t key, uint64_t nanoseconds, Instant now);
 
+    /// By position, below kMaxClients + kMaxSources. Null if nothing is to be listed there.
+    [[nodiscard]] const Client* client(size_t position) const;
     /// By position, below the maximum. Null if there is none.
-    [[nodiscard]] const Client* client(size_t position) const {
-        return clients_.entries[position].get();
-    }
     [[nodiscard]] const TopicUse* topic_use(size_t position) const {
         return topics_.entries[position].get();
     }
@@ -130,7 +150,7 @@ private:
     struct Table {
         static constexpr size_t kWays = 8;
 
-        Entry* find(uint64_t key);
+        [[nodiscard]] Entry* find(uint64_t key) const;
         Entry& replace(uint64_t key, Instant now);
 
         std::array<uint64_t, Size> keys{};
@@ -138,7 +158,14 @@ private:
         Instant incomplete_until;
     };
 
+    Client& add_client(uint64_t connection_hash, const ClientName& name, Instant now);
+    /// Null unless its id is short-lived.
+    [[nodiscard]] Client* source_of(const Client& client) const;
+    void add(Client& client, size_t which, uint64_t amount, Instant now);
+    void add_to_topic(uint64_t key, size_t which, const Uuid& topic, uint64_t bytes, Instant now);
+
     Table<Client, kMaxClients> clients_;
+    Table<Client, kMaxSources> sources_;
     Table<TopicUse, kMaxTopicUses> topics_;
 };
 

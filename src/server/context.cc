@@ -28,11 +28,19 @@ void Context::charge_errors() const {
 void Context::count_request() {
     if (!frontend_->lists_clients()) return;
     // Until then it is not known who the client is.
-    if (session.is_stranger() || api.key == protocol::ApiKey::api_versions) return;
+    if (session.is_stranger()) return;
+    // Other nodes begin with this request too, and the client's software is known only afterwards.
+    const bool is_greeting = api.key == protocol::ApiKey::api_versions;
+    if (is_greeting && session.activity_hash == 0) {
+        if (version() <= api.max_version) session.activity_hash = ClientActivity::kGreeted;
+        return;
+    }
     const ClientName name{session.identity, client_id(), session.peer.host, session.software_name,
                           session.software_version};
-    if (session.activity_hash == 0) session.activity_hash = ClientActivity::hash_connection(name);
-    client_key_ = frontend_->clients().count_request(session.activity_hash, name, runtime().now());
+    uint64_t hash = session.activity_hash;
+    if (!ClientActivity::is_hash(hash)) hash = ClientActivity::hash_connection(name);
+    if (!is_greeting) session.activity_hash = hash;
+    client_key_ = frontend_->clients().count_request(hash, name, runtime().now());
 }
 
 void Context::count_produced(const broker::PartitionKey& key,

@@ -3,14 +3,40 @@
 
 #include <fmt/format.h>
 
+#include "client/client_work.h"
 #include "server/charge.h"
 #include "server/classify.h"
+#include "server/client_activity.h"
 #include "server/connection_apis.h"
 #include "server/request_counters.h"
 #include "server/request_order.h"
 #include "server/request_quota.h"
 
 namespace ottla::server {
+
+namespace {
+
+/// For the list of clients: the work of a request beyond its fixed cost and its records.
+void count_other_work(const Context& context,
+                      bool is_new_connection,
+                      size_t request_bytes,
+                      size_t response_bytes) {
+    const Session& session = context.session;
+    const protocol::ApiKey api = context.api.key;
+    // Without its records, the response to a fetch is about as large as the request.
+    if (api == protocol::ApiKey::fetch || api == protocol::ApiKey::share_fetch)
+        response_bytes = request_bytes;
+    const size_t bytes = api == protocol::ApiKey::produce ? 0 : request_bytes + response_bytes;
+    uint64_t work = bytes * client::kMessageByteNs;
+    if (is_new_connection)
+        work += session.has_tls ? client::kTlsConnectionNs : client::kConnectionNs;
+    if (work == 0 || !ClientActivity::is_hash(session.activity_hash)) return;
+    context.frontend().clients().count_work(
+        ClientActivity::key_of(session.activity_hash, context.client_id()), work,
+        context.runtime().now());
+}
+
+}  // namespace
 
 Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     Request request;
@@ -90,7 +116,9 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     name_activity(request.api->name);
     Context context(frontend_, session, request.header, *request.api, office_);
     context.runs_alone = request.flow == Flow::alone;
-    if (office_ == nullptr && !is_between_nodes(request.request_class)) context.count_request();
+    const bool is_client = office_ == nullptr && !is_between_nodes(request.request_class);
+    const bool is_new_connection = !ClientActivity::is_hash(session.activity_hash);
+    if (is_client) context.count_request();
     const Instant began = frontend_.runtime().now();
     const size_t asked = request.body.size();
     auto quota = is_between_nodes(request.request_class) ? std::nullopt : request_quota_of(context);
@@ -101,6 +129,7 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     throttle(answer, request.api->key, context.version(), request.throttle);
     traffic_.answered(*request.api, frontend_.runtime().now() - began, asked, answer.frame.size());
     if (answer.pause > Duration()) context.count_throttling(answer.pause);
+    if (is_client) count_other_work(context, is_new_connection, asked, answer.frame.size());
     co_return answer;
 }
 

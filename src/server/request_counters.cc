@@ -27,6 +27,23 @@ bool is_routine_rejection(ErrorCode code) {
     }
 }
 
+/// Healthy clients get these codes, and repeat the request without telling the application.
+bool is_protocol_step(protocol::ApiKey api, ErrorCode code) {
+    switch (code) {
+        case ErrorCode::member_id_required:
+        case ErrorCode::rebalance_in_progress:
+        case ErrorCode::stale_member_epoch:
+        case ErrorCode::not_coordinator:
+        case ErrorCode::coordinator_load_in_progress:
+        case ErrorCode::unstable_offset_commit:
+        case ErrorCode::concurrent_transactions:
+        case ErrorCode::unknown_subscription_id: return true;
+        // The first such request creates the coordinator's topic.
+        case ErrorCode::coordinator_not_available: return api == protocol::ApiKey::find_coordinator;
+        default: return false;
+    }
+}
+
 }  // namespace
 
 void TrafficCounts::reject_produce(ErrorCode code) {
@@ -71,6 +88,11 @@ TrafficCounts RequestCounters::total() const {
         for (const TrafficCounts& counts : partitions) sum += counts;
     }
     return sum;
+}
+
+void RequestCounters::count_error(protocol::ApiKey api, int16_t code) {
+    ++apis_.errors[{api, code}];
+    if (!is_protocol_step(api, ErrorCode{code})) uncharged_ = {uncharged_.first + 1, code};
 }
 
 void RequestCounters::count_errors(protocol::ApiKey api,

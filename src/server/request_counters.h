@@ -67,11 +67,9 @@ public:
     /// Of all topics since the start, so it never falls.
     [[nodiscard]] TrafficCounts total() const;
 
-    void count_error(protocol::ApiKey api, int16_t code) {
-        ++apis_.errors[{api, code}];
-        uncharged_ = {uncharged_.first + 1, code};
-    }
-    /// The number of errors since the last call, and the last code.
+    void count_error(protocol::ApiKey api, int16_t code);
+    /// The number of errors since the last call, and the last code. Codes that are normal steps of a protocol, such as
+    /// those of a group join, are left out.
     std::pair<uint64_t, int16_t> take_errors() { return std::exchange(uncharged_, {}); }
     /// Counts every error code in a response of that version.
     void count_errors(protocol::ApiKey api,

@@ -26,6 +26,7 @@ ottla_fuzzer(segment_files base records storage)
 ottla_fuzzer(catalogue base records storage)
 ottla_fuzzer(journal base records storage machines)
 ottla_fuzzer(remote_objects)
+ottla_fuzzer(console_history)
 ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 
 # What strangers and mounted files say about who somebody is.

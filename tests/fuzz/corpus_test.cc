@@ -46,6 +46,7 @@ TEST(FuzzCorpus, DirectoryFiles) { replay("directory_files", fuzz_directory_file
 TEST(FuzzCorpus, SegmentFiles) { replay("segment_files", fuzz_segment_files); }
 TEST(FuzzCorpus, Catalogue) { replay("catalogue", fuzz_catalogue); }
 TEST(FuzzCorpus, RemoteObjects) { replay("remote_objects", fuzz_remote_objects); }
+TEST(FuzzCorpus, ConsoleHistory) { replay("console_history", fuzz_console_history); }
 TEST(FuzzCorpus, Journal) { replay("journal", fuzz_journal); }
 TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
 TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }

@@ -22,6 +22,7 @@ void fuzz_segment_files(std::span<const std::byte> input);
 void fuzz_catalogue(std::span<const std::byte> input);
 void fuzz_journal(std::span<const std::byte> input);
 void fuzz_remote_objects(std::span<const std::byte> input);
+void fuzz_console_history(std::span<const std::byte> input);
 void fuzz_metadata_snapshot(std::span<const std::byte> input);
 
 void fuzz_credentials(std::span<const std::byte> input);

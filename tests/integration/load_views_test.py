@@ -10,7 +10,7 @@ import unittest
 
 from console_client import Console, Node, SecuredCluster
 from console_test import fill, now
-from harness import cli
+from harness import cli, run
 from local_cluster import ask, wait_until
 from messages import Connection
 from wire import batch
@@ -50,21 +50,65 @@ class Clients(unittest.TestCase):
         client.client_id = "reader"
         client.fetch("t", 0, 0)
         self.assertEqual([row["client_id"] for row in ask(node, "client", "list") if row["consumed_bytes"]], ["reader"])
-        for number in range(3000):
-            client.client_id = f"idle-{number}"
-            client.call("Metadata", 1, {"topics": []})
         client.client_id = "hog\x1b"
         records = batch([bytes(500_000)], timestamp=now())
         self.assertEqual([client.produce("t", b"", partition=9)[0], client.produce("t", records)[0]], [3, 0])
-        [first] = ask(node, "client", "list", "--limit", "1")
+        [first] = ask(node, "client", "list", "--topic", "t", "--limit", "1")
         expected = {"principal": "User:ANONYMOUS", "client_id": "hog\x1b", "address": "127.0.0.1", "topics": ["t"]}
         expected |= {"software": "shop 1.2", "produced_bytes": len(records), "errors": 1}
         self.assertEqual(first, first | expected | {"last_error": "UNKNOWN_TOPIC_OR_PARTITION"})
         self.assertGreater(first["throttle_ms"], 0)
         table = cli(node, "client", "list", "--topic", "t")
-        self.assertNotRegex(table.stdout, b"\x1b|idle")
-        self.assertIn(b"some of the least busy are missing", table.stderr)
+        self.assertNotRegex(table.stdout, b"\x1b")
         self.assertEqual(cli(node, "client", "list", "--topic", "none", check=False).returncode, 1)
+        client = self.enterContext(contextlib.closing(Connection(node.port)))
+        for number in range(3000):
+            client.client_id = f"idle-{number}"
+            client.call("Metadata", 1, {"topics": []})
+        table = cli(node, "client", "list")
+        self.assertIn(b"(3000 ids like idle-2999)", table.stdout)
+        self.assertIn(b"some of the least busy are missing", table.stderr)
+
+    def test_the_order_is_by_work_also_of_a_client_that_changes_its_id(self):
+        node = self.enterContext(Node())
+        fill(node)
+        cli(node, "topic", "create", "wide", "--partitions", "300")
+
+        def connect(client_id, software="shop"):
+            client = Connection(node.port)
+            client.client_id = client_id
+            client.call("ApiVersions", 3, {"client_software_name": software, "client_software_version": "1"})
+            return contextlib.closing(client)
+
+        # Rates fade, so the client that is to rank highest comes last.
+        records = batch([bytes(100_000)], timestamp=now())
+        for number in range(10):
+            with connect(f"producer-{number}") as client:
+                self.assertEqual(client.produce("t", records)[0], 0)
+        with connect("wide-metadata") as client:
+            for _ in range(60):
+                client.call("Metadata", 1, {"topics": [{"name": "wide"}]})
+        with connect("looper") as client:
+            for _ in range(600):
+                client.call("Metadata", 1, {"topics": []})
+        for number in range(400):
+            with connect(f"job-{number}", "cron") as client:
+                client.call("Metadata", 1, {"topics": []})
+        rows = [row for row in ask(node, "client", "list") if row["software"] in ("shop 1", "cron 1")]
+        self.assertEqual([row["client_id"] for row in rows[:3]], ["(changing ids)", "looper", "wide-metadata"])
+        self.assertEqual((rows[0]["id_count"], rows[0]["sample_id"][:4], len(rows)), (400, "job-", 13))
+        self.assertGreater(rows[2]["cpu_percent"], 10 * rows[3]["cpu_percent"])
+        listed = Console(node.admin).call("Clients")
+        self.assertEqual(listed["cluster"]["ottlaClients"][0]["clientId"], "(changing ids)")
+        self.assertEqual(listed["work"][0][1], 400)
+
+    def test_a_normal_group_join_is_no_failure(self):
+        node = self.enterContext(Node(*SMALL))
+        fill(node)
+        run("kcat", "-b", node.address, "-X", "client.id=member", "-G", "g", "-o", "beginning", "-c", "1", "t")
+        self.assertIn(b'error="MEMBER_ID_REQUIRED"', Console(node.admin).request("GET", "/metrics")[2])
+        [row] = [row for row in ask(node, "client", "list") if row["client_id"] == "member"]
+        self.assertEqual((row["errors"], row["last_error"]), (0, ""))
 
 
 class TwoBrokers(unittest.TestCase):

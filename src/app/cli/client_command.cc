@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <memory>
@@ -23,6 +24,13 @@ namespace {
 
 Shown name_cell(const std::string& name) {
     return {name.empty() ? "-" : escaped(name), JsonWriter().text(name).take()};
+}
+
+Shown id_cell(const client::ListedClient& one) {
+    Shown cell = name_cell(one.client_id);
+    if (one.id_count > 0)
+        cell.plain = fmt::format("({} ids like {})", one.id_count, escaped(one.sample_id));
+    return cell;
 }
 
 Shown byte_rate_cell(double rate) {
@@ -51,19 +59,21 @@ public:
     Task<Status> run(Session session) override {
         CO_TRY(const client::ClientList list,
                co_await client::list_clients(session.client, topic, limit, session.deadline()));
-        Rows rows{{"principal", "client_id", "address", "software", "produce_rate", "consume_rate",
-                   "request_rate", "errors", "last_error", "throttle_ms", "topics"},
+        Rows rows{{"principal", "client_id", "address", "software", "cpu_percent", "produce_rate",
+                   "consume_rate", "request_rate", "errors", "last_error", "throttle_ms", "topics"},
                   {}};
         const bool is_json = session.format == OutputFormat::json;
         if (is_json)
-            rows.columns.insert(rows.columns.end(),
-                                {"produced_bytes", "consumed_bytes", "age_ms", "idle_ms"});
+            rows.columns.insert(rows.columns.end(), {"produced_bytes", "consumed_bytes", "age_ms",
+                                                     "idle_ms", "id_count", "sample_id"});
         for (const client::ListedClient& one : list.clients) {
             const std::string requests = fmt::format("{:.1f}", one.request_rate);
             std::vector<Cell> row{name_cell(one.principal),
-                                  name_cell(one.client_id),
+                                  id_cell(one),
                                   name_cell(one.host),
                                   name_cell(one.software),
+                                  Shown{fmt::format("{:.2f}", one.cpu_percent),
+                                        fmt::format("{:.4f}", one.cpu_percent)},
                                   byte_rate_cell(one.produce_rate),
                                   byte_rate_cell(one.consume_rate),
                                   Shown{requests + "/s", requests},
@@ -72,8 +82,10 @@ public:
                                   one.throttle_ms,
                                   topics_cell(one)};
             if (is_json)
-                row.insert(row.end(), {Cell(one.produced_bytes), Cell(one.consumed_bytes),
-                                       Cell(one.age_ms), Cell(one.idle_ms)});
+                row.insert(row.end(),
+                           {Cell(one.produced_bytes), Cell(one.consumed_bytes), Cell(one.age_ms),
+                            Cell(one.idle_ms), Cell(std::max<int64_t>(one.id_count, 1)),
+                            Cell(name_cell(one.sample_id))});
             rows.rows.push_back(std::move(row));
         }
         print(render(rows, session.format));

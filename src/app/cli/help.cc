@@ -276,7 +276,8 @@ Examples:
   $ ottla audit verify audit.log
 )"},
     {"client", R"(
-  Lists the clients of the last 15 minutes, busiest first, with their rates over the last 10 to 20 s.
+  Lists the clients of the last 15 minutes, with their rates over the last 10 to 20 s. The one
+  that causes the most work comes first; cpu_percent estimates that work in percent of one core.
   --topic TOPIC   only those that write or read it, with their bytes in it; default: all
   --limit N       default: 100
 

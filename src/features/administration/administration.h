@@ -12,6 +12,7 @@ class Frontend;
 
 namespace ottla::broker {
 
+class ChangeAuthors;
 class ConsoleCallServer;
 class HealthReporter;
 class NodeView;
@@ -23,6 +24,7 @@ public:
                    server::Frontend& frontend,
                    const ReplicaStatus& replicas,
                    ConsoleCallServer& console,
+                   ChangeAuthors& authors,
                    HealthReporter& health,
                    const NodeView& node);
 
@@ -32,6 +34,7 @@ public:
     [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
+    [[nodiscard]] ChangeAuthors& authors() const { return authors_; }
     [[nodiscard]] HealthReporter& health() const { return health_; }
     [[nodiscard]] const NodeView& node() const { return node_; }
     /// Null without a remote store.
@@ -45,6 +48,7 @@ private:
     RequestedMoves& log_moves_;
     const ReplicaStatus& replicas_;
     ConsoleCallServer& console_;
+    ChangeAuthors& authors_;
     HealthReporter& health_;
     const NodeView& node_;
     PurgeProgress* purges_ = nullptr;

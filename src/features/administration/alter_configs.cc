@@ -15,6 +15,7 @@
 #include "controller/refusal.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "features/administration/change_note.h"
 #include "features/administration/loggers.h"
 #include "server/common.h"
 
@@ -221,6 +222,7 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
         rest.resources.push_back(resource);
     }
     if (rest.resources.empty()) co_return response;
+    ChangeNote note(context);
     auto asking = context.ask_controller(rest);
     const auto answered = co_await std::move(asking);
     // The controller answers in an order of its own: what it refused comes last.
@@ -240,7 +242,11 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
             answer = answered->responses[result->second];
         }
         if (!request.validate_only) log_change(context, rest.resources[i], answer.error_code);
+        if (request.validate_only || answer.error_code != 0) continue;
+        note.add(broker::settings_subject(
+            {static_cast<metadata::ResourceType>(answer.resource_type), answer.resource_name}));
     }
+    co_await note.send();
     co_return response;
 }
 

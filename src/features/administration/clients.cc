@@ -10,6 +10,7 @@
 
 #include "base/time_slice.h"
 #include "client/client_list.h"
+#include "client/client_work.h"
 #include "controller/refusal.h"
 #include "ottla/workers.h"
 #include "server/client_activity.h"
@@ -43,11 +44,15 @@ void set_bytes(ListedClient& row, const Counts& counts, Instant now) {
 }
 
 ListedClient row_of(const ClientActivity::Client& client, Instant now) {
-    ListedClient row{.principal = client.principal,
-                     .client_id = client.client_id,
-                     .is_cut = client.is_cut,
-                     .host = client.host,
-                     .software = client.software};
+    ListedClient row{{.principal = client.principal,
+                      .client_id = client.client_id,
+                      .is_cut = client.is_cut,
+                      .host = client.host,
+                      .software = client.software},
+                     0,
+                     static_cast<int64_t>(client.short_lived_ids),
+                     {}};
+    if (row.id_count > 0) row.sample_id = std::exchange(row.client_id, client::kChangingIds);
     set_bytes(row, client.counts, now);
     row.request_rate = client.counts.per_second(ClientActivity::kRequests, now);
     row.error_rate = client.counts.per_second(ClientActivity::kErrors, now);
@@ -55,7 +60,17 @@ ListedClient row_of(const ClientActivity::Client& client, Instant now) {
     row.errors = static_cast<int64_t>(client.counts.total(ClientActivity::kErrors));
     row.throttle_ms = static_cast<int64_t>(client.counts.total(ClientActivity::kThrottleMs));
     if (client.last_error != 0) row.last_error = name_of(ErrorCode{client.last_error});
+    const client::Work work{row.request_rate, row.produce_rate, row.consume_rate,
+                            client.counts.per_second(ClientActivity::kOtherWorkNs, now)};
+    row.cpu_percent = work.cpu_percent();
     return row;
+}
+
+/// The topic gets the same share of the client's work as of its bytes.
+void narrow_to_topic(ListedClient& row, const ClientActivity::TopicUse& use, Instant now) {
+    const double all = row.produce_rate + row.consume_rate;
+    set_bytes(row, use.counts, now);
+    row.cpu_percent *= all > 0 ? std::min(1.0, (row.produce_rate + row.consume_rate) / all) : 0;
 }
 
 Task<ShardClients> clients_of_shard(Frontend& shard, ClientQuery query) {
@@ -75,7 +90,7 @@ Task<ShardClients> clients_of_shard(Frontend& shard, ClientQuery query) {
         if (slice.is_over()) co_await slice.yield();
     }
     ShardClients found{{}, shard.clients().has_evicted(runtime.now())};
-    for (size_t i = 0; i < ClientActivity::kMaxClients; ++i) {
+    for (size_t i = 0; i < ClientActivity::kMaxClients + ClientActivity::kMaxSources; ++i) {
         const ClientActivity::Client* const client = shard.clients().client(i);
         if (!is_listed(client) || (!query.sees_all && client->principal != query.actor.principal))
             continue;
@@ -89,7 +104,7 @@ Task<ShardClients> clients_of_shard(Frontend& shard, ClientQuery query) {
             if (!topic || !metadata.access().allow(query.actor, security::Operation::describe,
                                                    security::ResourceType::topic, topic->name))
                 continue;
-            if (!query.topic.is_zero()) set_bytes(row, counts, runtime.now());
+            if (!query.topic.is_zero()) narrow_to_topic(row, at->second, runtime.now());
             ++row.topic_count;
             if (row.topics.size() < client::kMaxListedTopics)
                 row.topics.push_back({topic->name, counts.total(ClientActivity::kProduced) > 0,
@@ -128,7 +143,7 @@ Task<Result<protocol::DescribeClusterResponse>> describe_clients(Context context
         shards[shard] = co_await context.on(ShardIndex{shard}, context.frontend(), list);
     auto merge = [&] {
         protocol::DescribeClusterResponse response;
-        std::vector<ListedClient>& rows = response.ottla_clients;
+        std::vector<ListedClient> rows;
         for (ShardClients& shard : shards) {
             std::ranges::move(shard.rows, std::back_inserter(rows));
             if (shard.has_evicted) response.ottla_has_evicted_clients = true;
@@ -138,6 +153,7 @@ Task<Result<protocol::DescribeClusterResponse>> describe_clients(Context context
         response.ottla_has_hidden_clients = !query.sees_all;
         rows.resize(static_cast<size_t>(
             std::min({response.ottla_client_count, limit, client::kMaxListedClients})));
+        client::put_clients(std::move(rows), response);
         return response;
     };
     protocol::DescribeClusterResponse response = co_await run_on_worker(context.runtime(), merge);

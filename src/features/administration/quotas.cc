@@ -7,6 +7,7 @@
 
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
+#include "features/administration/change_note.h"
 #include "server/common.h"
 
 namespace ottla::server {
@@ -107,9 +108,18 @@ Task<DescribeClientQuotasResponse> handle_describe_client_quotas(
 
 Task<AlterClientQuotasResponse> handle_alter_client_quotas(Context context,
                                                            AlterClientQuotasRequest request) {
+    ChangeNote note(context);
     auto asking = context.ask_controller(request);
     const auto answer = co_await std::move(asking);
-    co_return answer ? *answer : controller::refuse(request, answer.error());
+    if (!answer) co_return controller::refuse(request, answer.error());
+    for (const auto& entry : answer->entries) {
+        if (request.validate_only || entry.error_code != 0) continue;
+        metadata::QuotaEntity entity;
+        for (const auto& part : entry.entity) entity[part.entity_type] = part.entity_name;
+        note.add(broker::quota_subject(entity));
+    }
+    co_await note.send();
+    co_return *answer;
 }
 
 }  // namespace ottla::server

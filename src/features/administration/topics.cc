@@ -7,6 +7,7 @@
 #include "base/settings/requests.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
+#include "features/administration/change_note.h"
 #include "server/common.h"
 #include "server/long_list.h"
 
@@ -113,12 +114,17 @@ Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
                                                "Topic deletion is disabled "
                                                "(delete.topic.enable=false)."});
     }
+    ChangeNote note(context);
     auto deleting = context.ask_controller(request);
     auto answer = co_await std::move(deleting);
     protocol::DeleteTopicsResponse response =
         answer ? *std::move(answer) : controller::refuse(request, answer.error());
     log_refusals(context, "delete topic", response.responses);
     log_deletions(context, only_purges ? "purged" : "deleted", response);
+    for (const auto& result : response.responses) {
+        if (result.error_code == 0) note.add(broker::deletion_subject(name_in(result.name)));
+    }
+    co_await note.send();
     co_return response;
 }
 

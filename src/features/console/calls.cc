@@ -66,6 +66,8 @@ constexpr CallRow kCalls[] = {
     {"CreateAcls", Reach::write, nullptr, ApiKey::create_acls, 3},
     {"DeleteAcls", Reach::write, nullptr, ApiKey::delete_acls, 3},
     {"History", Reach::describe, call_history},
+    {"Events", Reach::read, call_events},
+    {"BusiestTopics", Reach::describe, call_busiest_topics},
     {"Clients", Reach::describe, call_clients},
     {"Trash", Reach::describe, call_trash},
     {"QueueBacklogs", Reach::describe, call_queue_backlogs},
@@ -91,6 +93,11 @@ const CallRow* find_call(std::string_view name) {
 
 constexpr size_t kMaxParamsBytes = 256UZ * 1024;
 
+Task<Status> add_author(history::Recorder& recorder, broker::AuthoredChange change) {
+    recorder.add_author(std::move(change));
+    co_return Status();
+}
+
 }  // namespace
 
 std::optional<Reach> reach_of(std::string_view call) {
@@ -103,6 +110,11 @@ Result<std::string> name_in(const Json& params, std::string_view key) {
     std::string name = params.text(key).value_or("");
     if (!name.empty() && name.size() <= kMaxNameBytes) return name;
     return fail(ErrorCode::invalid_request, std::string(key) + " must have 1 to 32,000 bytes");
+}
+
+Task<> Calls::note_author(broker::AuthoredChange change) {
+    auto add = [&change](Calls& first) { return add_author(first.recorder_, std::move(change)); };
+    (void)co_await on(ShardIndex{0}, add);
 }
 
 Task<broker::ConsoleResult> Calls::serve_forwarded(broker::ConsoleCall call) {

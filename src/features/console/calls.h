@@ -9,6 +9,7 @@
 
 #include <optional>
 
+#include "contracts/change_authors.h"
 #include "contracts/health_report.h"
 #include "contracts/schema_registry.h"
 #include "features/console/access.h"
@@ -20,7 +21,9 @@ namespace ottla::console {
 /// Nothing for an unknown call.
 std::optional<Reach> reach_of(std::string_view call);
 
-class Calls final : public broker::Feature, public broker::ConsoleCallServer {
+class Calls final : public broker::Feature,
+                    public broker::ConsoleCallServer,
+                    public broker::ChangeAuthors {
 public:
     Calls(const broker::Services& services,
           server::Frontend& frontend,
@@ -39,6 +42,7 @@ public:
 
     void on_metadata(const metadata::MetadataImage& /*image*/) override { recorder_.on_metadata(); }
 
+    Task<> note_author(broker::AuthoredChange change) override;
     Task<broker::ConsoleResult> serve_forwarded(broker::ConsoleCall call) override;
     Task<Result<std::string>> run(broker::ConsoleCall call);
 
@@ -69,6 +73,10 @@ Result<std::string> name_in(const Json& params, std::string_view key);
 // history_calls.cc
 /// The last `spanMs` of this broker, or of its part of `topic` or `group`, with the cluster's events.
 JsonTask call_history(Calls& calls, Caller& caller, const Json& params);
+/// The same events, also with the values and the authors that the user may see.
+JsonTask call_events(Calls& calls, Caller& caller, const Json& params);
+/// The topics with the most bytes on this broker in the last `spanMs`.
+JsonTask call_busiest_topics(Calls& calls, Caller& caller, const Json& params);
 
 // command_calls.cc; these speak for the whole cluster
 /// The busiest clients, or those of `topic`.

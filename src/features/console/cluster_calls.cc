@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that describe the node and its topics. Rows of long lists are arrays, to keep 10,000 topics small.
+#include <cmath>
+
 #include "base/json_writer.h"
 #include "config/internal_topic_names.h"
 #include "contracts/partition_state.h"
@@ -21,6 +23,13 @@ void write_series(const TrafficHistory::Series& series, JsonWriter& out) {
         for (const Rates& rates : series) out.decimal(rates.*field);
         out.close(']');
     }
+    out.close(']');
+}
+
+void write_live_brokers(const TrafficHistory& history, JsonWriter& out) {
+    out.open('[');
+    for (const float count : history.live_brokers())
+        std::isnan(count) ? out.null() : out.number(static_cast<int64_t>(count));
     out.close(']');
 }
 
@@ -154,10 +163,11 @@ JsonTask call_topic_stats(Calls& calls, Caller& caller, const Json& /*params*/) 
         }
     }
     write_series(total, out.close(']').key("history"));
+    write_live_brokers(calls.history(), out.key("brokers"));
     co_return out.close('}').take();
 }
 
-/// One entry for each of `topics`; null if it had no traffic.
+/// One entry for each of `topics`; null if it had no traffic. A last entry has TrafficHistory::live_brokers.
 JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params) {
     constexpr size_t kMaxTopics = 200;
     const Json* const names = params.find("topics");
@@ -176,6 +186,7 @@ JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params) {
             out.null();
         }
     }
+    write_live_brokers(calls.history(), out);
     co_return out.close(']').take();
 }
 

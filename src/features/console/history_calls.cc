@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The call that returns what history::Recorder has. The page puts the brokers' results together.
+// The calls that return what history::Recorder has. The page puts the brokers' results together.
 #include <fmt/format.h>
 
 #include <cmath>
+#include <functional>
+#include <map>
+#include <ranges>
 #include <string>
 
 #include "base/json_writer.h"
+#include "base/time_slice.h"
 #include "controller/refusal.h"
 #include "features/console/calls.h"
 
@@ -28,25 +32,52 @@ struct Steps {
         }
         out.close(']');
     }
+    [[nodiscard]] double sum(const history::TimeSeries& series) const {
+        double total = 0;
+        for (int64_t i = 0; i < count; ++i) {
+            const float value = series.at(WallTime{first_ms + (i * step_ms)}, step_ms);
+            if (!std::isnan(value)) total += static_cast<double>(value);
+        }
+        return total;
+    }
 };
 
-void write_events(const history::Recorder& recorder,
-                  const Caller& caller,
-                  WallTime from,
-                  JsonWriter& out) {
+/// Those of the last `spanMs`.
+Result<Steps> steps_in(const Json& params, WallTime now) {
+    const int64_t span = params.integer("spanMs").value_or(0);
+    if (span < history::kFineStepMs || span > history::kDayMs)
+        return fail(ErrorCode::invalid_request, "spanMs must be between 10 seconds and 24 hours");
+    const int64_t step = span <= history::kHourMs ? history::kFineStepMs : history::kCoarseStepMs;
+    return Steps{((now.value() / step) - (span / step) + 1) * step, step, span / step};
+}
+
+void write_details(const history::ClusterEvent& event, const Caller& caller, JsonWriter& out) {
+    if (!event.values.empty() &&
+        caller.services().metadata.access().allow(
+            caller.actor(), security::Operation::describe_configs, event.type, event.resource))
+        out.key("values").text(event.values);
+    // Like the clients of other users.
+    if (!event.authors.empty() &&
+        caller.may_describe(security::ResourceType::cluster, security::kCluster))
+        out.key("authors").text(event.authors);
+}
+
+Task<> write_events(const history::EventLog& log,
+                    const Caller& caller,
+                    WallTime from,
+                    bool with_details,
+                    JsonWriter& out) {
     out.open('[');
-    for (const auto& [kind, events] : recorder.events()) {
+    for (const auto& [kind, events] : log.by_kind()) {
         for (const history::ClusterEvent& event : events) {
             if (event.time < from || !caller.may_describe(event.type, event.resource)) continue;
-            out.open('{')
-                .key("time")
-                .number(event.time.value())
-                .key("kind")
-                .text(kind)
-                .key("text")
-                .text(event.text)
-                .close('}');
+            out.open('{').key("time").number(event.time.value()).key("kind").text(kind);
+            out.key("text").text(event.text).key("subject").text(event.subject);
+            out.key("from").number(event.from.value()).key("to").number(event.to.value());
+            if (with_details) write_details(event, caller, out);
+            out.close('}');
         }
+        co_await caller.runtime().yield();
     }
     out.close(']');
 }
@@ -56,22 +87,18 @@ void write_events(const history::Recorder& recorder,
 JsonTask call_history(Calls& calls, Caller& caller, const Json& params) {
     using security::ResourceType;
     const history::Recorder& recorder = calls.recorder();
-    const int64_t span = params.integer("spanMs").value_or(0);
-    if (span < history::kFineStepMs || span > history::kDayMs)
-        co_return fail(ErrorCode::invalid_request,
-                       "spanMs must be between 10 seconds and 24 hours");
+    const WallTime now = caller.runtime().wall_time();
+    CO_TRY(const Steps steps, steps_in(params, now));
     const auto topic = params.text("topic");
     const auto group = topic ? std::nullopt : params.text("group");
     ResourceType type = topic ? ResourceType::topic : ResourceType::cluster;
     if (group) type = ResourceType::group;
     if (!caller.may_describe(type, topic.value_or(group.value_or(std::string(security::kCluster)))))
         co_return std::unexpected(controller::not_authorized(type));
-    const int64_t now = caller.runtime().wall_time().value();
-    const int64_t step = span <= history::kHourMs ? history::kFineStepMs : history::kCoarseStepMs;
-    const Steps steps{((now / step) - (span / step) + 1) * step, step, span / step};
     JsonWriter out;
-    out.open('{').key("now").number(now).key("startedAt").number(recorder.started_at().value());
-    out.key("first").number(steps.first_ms).key("step").number(step).key("series").open('{');
+    out.open('{').key("now").number(now.value());
+    out.key("startedAt").number(recorder.started_at().value()).key("first").number(steps.first_ms);
+    out.key("step").number(steps.step_ms).key("series").open('{');
     if (const auto* series = topic ? recorder.topics().find(*topic) : nullptr) {
         steps.write(series->at(0), out.key("produced"));
         steps.write(series->at(1), out.key("consumed"));
@@ -79,11 +106,45 @@ JsonTask call_history(Calls& calls, Caller& caller, const Json& params) {
     if (const auto* series = group ? recorder.groups().find(*group) : nullptr)
         steps.write(series->at(0), out.key("lag"));
     for (const auto& [name, series] : recorder.node()) {
-        if (type == ResourceType::cluster) steps.write(series, out.key(name));
+        if (type == ResourceType::cluster || name == history::Recorder::kLiveBrokers)
+            steps.write(series, out.key(name));
         co_await caller.runtime().yield();
     }
-    write_events(recorder, caller, WallTime{steps.first_ms}, out.close('}').key("events"));
+    out.close('}').key("countsBrokers").flag(true);
+    if (params.find("withoutEvents") == nullptr)
+        co_await write_events(recorder.events(), caller, WallTime{steps.first_ms},
+                              /*with_details=*/false, out.key("events"));
     co_return out.close('}').take();
+}
+
+JsonTask call_events(Calls& calls, Caller& caller, const Json& params) {
+    CO_TRY(const Steps steps, steps_in(params, caller.runtime().wall_time()));
+    JsonWriter out;
+    co_await write_events(calls.recorder().events(), caller, WallTime{steps.first_ms},
+                          /*with_details=*/true, out);
+    co_return out.take();
+}
+
+/// Rows: name, and a weight that can be added up over brokers.
+JsonTask call_busiest_topics(Calls& calls, Caller& caller, const Json& params) {
+    constexpr int kMaxRows = 50;
+    CO_TRY(const Steps steps, steps_in(params, caller.runtime().wall_time()));
+    const history::TopSeries& topics = calls.recorder().topics();
+    std::multimap<double, std::string, std::greater<>> ranked;
+    TimeSlice slice(caller.runtime());
+    for (const std::string& name : topics.names()) {
+        if (slice.is_over()) co_await slice.yield();
+        const auto* const series = topics.find(name);
+        if (series == nullptr || !caller.may_describe(security::ResourceType::topic, name))
+            continue;
+        const double weight = steps.sum(series->at(0)) + steps.sum(series->at(1));
+        if (weight > 0) ranked.emplace(weight, name);
+    }
+    JsonWriter out;
+    out.open('[');
+    for (const auto& [weight, name] : ranked | std::views::take(kMaxRows))
+        out.open('[').text(name).decimal(weight).close(']');
+    co_return out.close(']').take();
 }
 
 }  // namespace ottla::console

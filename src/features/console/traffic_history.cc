@@ -2,7 +2,11 @@
 #include "features/console/traffic_history.h"
 
 #include <algorithm>
+#include <cmath>
 #include <span>
+
+#include "config/node_facts.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::console {
 
@@ -37,10 +41,21 @@ Task<std::vector<std::pair<Uuid, Rates>>> TrafficHistory::mean_rates(Duration sp
     co_return means;
 }
 
+float TrafficHistory::max_live_brokers(Duration span) const {
+    float max = 0;
+    for (const float count : std::span(live_brokers_).last(static_cast<size_t>(span / kInterval))) {
+        if (std::isnan(count)) return count;
+        max = std::max(max, count);
+    }
+    return max;
+}
+
 Task<> TrafficHistory::sample_loop() {
     const Gate::Pass pass = inside_.enter();
     Runtime& runtime = frontend_.runtime();
     Instant sampled = runtime.now();
+    const broker::MetadataView& view = frontend_.services().metadata;
+    size_t live = view.image().live_brokers().size();
     while (!inside_.is_closed()) {
         auto stopped = stops_.wait();
         (void)co_await with_deadline(runtime, stopped, sampled + kInterval);
@@ -54,6 +69,11 @@ Task<> TrafficHistory::sample_loop() {
             if (slices.is_over()) co_await runtime.yield();
             add_sample(row, elapsed);
         }
+        const size_t were_live = std::exchange(live, view.image().live_brokers().size());
+        std::shift_left(live_brokers_.begin(), live_brokers_.end(), 1);
+        live_brokers_.back() = view.image().is_alive(frontend_.services().node.id)
+                                   ? static_cast<float>(std::max(were_live, live))
+                                   : std::numeric_limits<float>::quiet_NaN();
         if (topics_.size() == rows.size()) continue;
         std::erase_if(topics_, [this](const auto& one) { return one.second.last_seen != sample_; });
     }

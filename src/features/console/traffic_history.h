@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <limits>
 #include <map>
 #include <memory>
 #include <utility>
@@ -29,7 +30,9 @@ public:
     using Series = std::array<Rates, kSamples>;
 
     explicit TrafficHistory(server::Frontend& frontend)
-        : frontend_(frontend), stops_(frontend.runtime()), inside_(frontend.runtime()) {}
+        : frontend_(frontend), stops_(frontend.runtime()), inside_(frontend.runtime()) {
+        live_brokers_.fill(std::numeric_limits<float>::quiet_NaN());
+    }
 
     void start() { frontend_.runtime().spawn(sample_loop()); }
     Task<> stop();
@@ -37,6 +40,11 @@ public:
     [[nodiscard]] const Series* series(const Uuid& topic) const;
     /// Of the topics with traffic in the last `span`, which is a multiple of kInterval.
     [[nodiscard]] Task<std::vector<std::pair<Uuid, Rates>>> mean_rates(Duration span) const;
+    /// For each sample, how many brokers were not fenced at its beginning or its end: a sum needs the rates of so many.
+    /// It is NaN for the samples in which this broker was not among them.
+    [[nodiscard]] const std::array<float, kSamples>& live_brokers() const { return live_brokers_; }
+    /// Over the last `span`; NaN if any of its samples is.
+    [[nodiscard]] float max_live_brokers(Duration span) const;
 
 private:
     struct Topic {
@@ -51,6 +59,7 @@ private:
 
     server::Frontend& frontend_;
     std::map<Uuid, Topic> topics_;
+    std::array<float, kSamples> live_brokers_{};
     uint64_t sample_ = 0;
     Event stops_;
     Gate inside_;

@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The console's pages in Chromium, against real nodes. Every test fails on an uncaught error, a violation of the
-Content-Security-Policy or a request to another origin."""
+"""The console's pages in Chromium, against real nodes."""
 import contextlib
 import http.server
 import json
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -13,90 +11,19 @@ import tempfile
 import threading
 import time
 import unittest
-import urllib.parse
 
 import tiered
+from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
 from console_client import AUTHORIZER, Node, SecuredCluster
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from harness import OTTLA, cli, free_port
 from load_views_test import SMALL, create_queue, make_dead_letters
 from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
-from playwright.sync_api import expect, sync_playwright
+from playwright.sync_api import expect
+from restart_pages import Restarts  # noqa: F401
 from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
 from wire import record, seal
-
-SCREENSHOTS = pathlib.Path(__file__).resolve().parents[3] / "build/console-screenshots"
-SIZES = {"desktop": {"width": 1440, "height": 900}, "phone": {"width": 375, "height": 812}}
-TIMEOUT_MS = int(os.environ.get("OTTLA_BROWSER_TIMEOUT_MS", 60_000))
-# Two names lead to this machine, and no other name resolves.
-FLAGS = ["--host-resolver-rules=MAP rebind.test 127.0.0.1, MAP other.test 127.0.0.1, "
-         "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-         "--disable-background-networking", "--no-proxy-server"]
-browser = None
-
-
-def setUpModule():  # noqa: N802
-    global browser
-    playwright = unittest.enterModuleContext(sync_playwright())
-    browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=FLAGS)
-    unittest.addModuleCleanup(browser.close)
-    expect.set_options(timeout=TIMEOUT_MS)
-    SCREENSHOTS.mkdir(parents=True, exist_ok=True)
-
-
-class BrowserTest(unittest.TestCase):
-    def open(self, node, route="", size="desktop", scheme="light", zone="UTC"):
-        context = browser.new_context(viewport=SIZES[size], color_scheme=scheme, timezone_id=zone)
-        context.set_default_timeout(TIMEOUT_MS)
-        self.page, self.origin = context.new_page(), f"http://127.0.0.1:{node.admin}"
-        faults = []
-        self.addCleanup(lambda: self.assertEqual(faults, []))
-        self.addCleanup(context.close)
-        self.page.on("pageerror", lambda error: faults.append(error.stack))
-        self.page.on("console", lambda message: re.search("Content.Security.Policy|Trusted", message.text)
-                     and faults.append(message.text))
-        self.page.on("request", lambda request: self.origin not in request.url and faults.append(request.url))
-        self.go(route)
-        return self.page
-
-    def go(self, *parts):
-        self.page.goto(f"{self.origin}/#/" + "/".join(urllib.parse.quote(part, safe="") for part in parts))
-
-    def see(self, *texts, within="body"):
-        for text in texts:
-            expect(self.page.locator(within)).to_contain_text(text, use_inner_text=True)
-
-    def row(self, text):
-        return self.page.locator("tbody tr", has_text=text)
-
-    def screenshot(self, name):
-        """Also checks that the page needs no sideways scrolling, and that no text has become markup."""
-        self.page.screenshot(path=SCREENSHOTS / f"{name}.png")
-        self.assertEqual(self.page.evaluate("""[...document.querySelectorAll("html, .scroll, dialog")]
-            .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.innerText.slice(0, 80))"""), [], name)
-        self.assertEqual(self.page.evaluate('[window.injected, document.querySelector("b, img[src=x]")]'), [None, None])
-
-    def press(self, name):
-        dialog = self.page.locator("dialog")
-        (dialog if dialog.count() else self.page).get_by_role("button", name=name, exact=True).click()
-
-    def fill(self, values, button, *texts):
-        dialog = self.page.locator("dialog")
-        for label, value in values.items():
-            control = (dialog if dialog.count() else self.page).get_by_label(label, exact=True)
-            (control.select_option if control.evaluate("(one) => one.tagName") == "SELECT" else control.fill)(value)
-        self.press(button)
-        self.see(*texts)
-
-    def confirm(self, name):
-        self.press(name)
-        expect(self.page.locator("dialog")).to_have_count(0)
-
-    def screenshots(self, name):
-        for size in ("phone", "desktop"):
-            self.page.set_viewport_size(SIZES[size])
-            self.screenshot(f"{name}-{size}")
 
 
 class Mirrors(BrowserTest):
@@ -358,8 +285,7 @@ class Pages(BrowserTest):
         threading.Thread(target=site.serve_forever).start()
         self.addCleanup(site.server_close)
         self.addCleanup(site.shutdown)
-        page = browser.new_page()
-        self.addCleanup(page.close)
+        page = self.blank_page()
         post = """(url) => fetch(url, {method: "POST", body: "{}", headers: {"Content-Type": "application/json"}})
             .then((response) => response.status, () => "blocked")"""
         page.goto(f"http://other.test:{site.server_port}/")
@@ -647,8 +573,10 @@ class Incident(BrowserTest):
         page = self.open(self.node, "history")
         self.see("Broker 3 restarted", f"Group {MARKUP} changed: share.auto.offset.reset")
         for chart, unit in (("Disk use", "%"), ("Disk saturation", "%"), ("Fetch latency at the log end", " m?s"),
-                            ("Produce latency", " m?s"), ("Produced", " KiB/s")):
+                            ("Produce latency", " m?s"), ("Produced", " KiB/s"), ("Requests", "K?/s"), ("CPU", "%"),
+                            ("Connections", "")):
             self.point_at(chart, rf"Broker 2: [\d.]+{unit}")
+        self.point_at("Busiest topics", r"clickstream: [\d.]+ KiB/s")
         page.screenshot(path=SCREENSHOTS / "history-pointer.png", full_page=True)
         self.go("groups", "billing")
         self.point_at("Lag", "Lag: 60")
@@ -659,7 +587,8 @@ class Incident(BrowserTest):
         def as_after_a_day(route):
             history = route.fetch().json()
             history["startedAt"] -= 86_400_000
-            history["series"]["produced"] = [at % 200 * 10_000 for at, _ in enumerate(history["series"]["produced"])]
+            steps = range(route.request.post_data_json["spanMs"] // history["step"])
+            history["series"]["produced"] = [at % 200 * 10_000 for at in steps]
             route.fulfill(json=history)
 
         self.go("users")
@@ -668,6 +597,19 @@ class Incident(BrowserTest):
         self.see("Steps of 120 s")
         self.screenshot("history-day")
         page.unroute_all(behavior="ignoreErrors")
+
+    def test_a_client_that_changes_its_id_is_one_row_and_gets_a_quota_by_its_user(self):
+        for number in range(3000):
+            with contextlib.closing(Connection(self.node.port)) as client:
+                client.client_id = f"job-{number}"
+                client.call("ApiVersions", 3, {"client_software_name": "cron", "client_software_version": "1"})
+                client.call("Metadata", 1, {"topics": []})
+        self.open(self.node, "clients")
+        row = self.page.locator("tbody tr").first
+        expect(row).to_contain_text(re.compile(r"\(changing ids\)3,000 ids like job-\d+.*\d%"))
+        self.screenshots("clients-changing-ids")
+        row.get_by_role("button", name="Quota").click()
+        expect(self.page.locator("dialog option")).to_have_text(["All clients of User:ANONYMOUS"])
 
     def test_a_topic_names_its_clients_and_one_gets_a_quota(self):
         self.open(self.node, "users")

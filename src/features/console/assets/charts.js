@@ -2,49 +2,90 @@
 // Charts of the rates that the brokers keep: 60 samples, 5 seconds apart, oldest first.
 
 import { h, svg } from "./dom.js";
-import { byteRate, duration, recordRate } from "./format.js";
+import { atLeast, byteRate, duration, recordRate } from "./format.js";
 
-/** @typedef {[bytesIn: number[], recordsIn: number[], bytesOut: number[]]} History */
+/** @typedef {[bytesIn: number[], recordsIn: number[], bytesOut: number[]]} Rates */
+/** @typedef {{rates: Rates, unknown: boolean[]}} History In an unknown sample, the rates are only lower bounds. */
+/**
+ * How many brokers one of them saw alive in a step. Null if it recorded nothing then, and undefined if it is of a version
+ * that does not count them.
+ * @typedef {number | null | undefined} BrokerCount
+ */
 
 const SAMPLES = 60;
 const SAMPLE_SECONDS = 5;
 
 /**
- * Adds up the histories of several brokers.
- * @param {(History | null)[]} histories
+ * Whether a sum lacks the part of a broker. A fraction means that the number of brokers changed within the step.
+ * @param {BrokerCount[]} counts one for each broker that responds
  */
-export function addHistories(histories) {
+export function isIncomplete(counts) {
+  const present = counts.filter((count) => count !== null);
+  return present.length === 0 || present.some((count = 0) => count > present.length || !Number.isInteger(count));
+}
+
+/**
+ * Adds up the histories of the brokers that respond.
+ * @param {{history: Rates | null, brokers?: BrokerCount[]}[]} parts
+ * @returns {History}
+ */
+export function addHistories(parts) {
+  const samples = [...Array(SAMPLES).keys()];
   const add = (/** @type {number} */ rate) =>
-    Array.from({ length: SAMPLES }, (_, at) => histories.reduce((total, one) => total + (one?.[rate][at] ?? 0), 0));
-  return /** @type {History} */ ([add(0), add(1), add(2)]);
+    samples.map((at) => parts.reduce((total, { history }) => total + (history?.[rate][at] ?? 0), 0));
+  const unknown = samples.map((at) => isIncomplete(parts.map(({ brokers }) => brokers?.[at])));
+  return { rates: [add(0), add(1), add(2)], unknown };
+}
+
+/**
+ * The first and the last index of each run of `value`.
+ * @param {boolean[]} flags
+ * @param {boolean} value
+ */
+export function runsOf(flags, value) {
+  /** @type {[first: number, last: number][]} */
+  const runs = [];
+  flags.forEach((flag, at) => {
+    if (flag !== value) return;
+    if (flags[at - 1] !== value) runs.push([at, at]);
+    runs[runs.length - 1][1] = at;
+  });
+  return runs;
 }
 
 /**
  * @param {number[]} values
+ * @param {boolean[]} unknown these samples are drawn as a gray band
  * @param {string} kind
  * @param {(value: number) => string} [format] gives each sample a tooltip
  */
-export function chart(values, kind, format) {
+export function chart(values, unknown, kind, format) {
   const top = Math.max(...values) * 1.1 || 1;
   const width = values.length - 1;
-  const points = values.map((value, at) => `${at},${(98 - (96 * value) / top).toFixed(1)}`).join(" ");
-  const tooltip = (/** @type {number} */ value, /** @type {number} */ at) =>
-    svg(
-      "rect",
-      { x: at - 0.5, width: 1, height: 100 },
-      svg("title", {}, `${format?.(value)}, ${duration((width - at) * SAMPLE_SECONDS)} ago`),
-    );
+  const points = values.map((value, at) => `${at},${(98 - (96 * value) / top).toFixed(1)}`);
+  const lines = runsOf(unknown, false).flatMap(([first, last]) => {
+    const run = points.slice(first, last + 1).join(" ");
+    return [svg("polygon", { points: `${first},100 ${run} ${last},100` }), svg("polyline", { points: run })];
+  });
+  const bands = runsOf(unknown, true).map(([first, last]) =>
+    svg("path", { class: "unknown", d: `M${first - 1},0H${last + 1}V100H${first - 1}Z` }),
+  );
+  const tooltip = (/** @type {number} */ value, /** @type {number} */ at) => {
+    const text = unknown[at] ? `Unknown, at least ${format?.(value)}` : format?.(value);
+    const title = svg("title", {}, `${text}, ${duration((width - at) * SAMPLE_SECONDS)} ago`);
+    return svg("rect", { x: at - 0.5, width: 1, height: 100 }, title);
+  };
   return svg(
     "svg",
     { class: `chart ${kind}`, viewBox: `0 0 ${width} 100`, preserveAspectRatio: "none", "aria-hidden": "true" },
-    svg("polygon", { points: `0,100 ${points} ${width},100` }),
-    svg("polyline", { points }),
+    bands,
+    lines,
     format && values.map(tooltip),
   );
 }
 
 /** @param {History} history */
-export function trafficCards([bytesIn, recordsIn, bytesOut]) {
+export function trafficCards({ rates: [bytesIn, recordsIn, bytesOut], unknown }) {
   /** @type {[string, number[], string, (value: number | undefined) => string][]} */
   const cards = [
     ["Produced", bytesIn, "in", byteRate],
@@ -56,9 +97,13 @@ export function trafficCards([bytesIn, recordsIn, bytesOut]) {
       "div",
       "card stat traffic",
       h("div", "label", label),
-      h("div", "value", format(values.at(-1))),
-      h("div", "detail", `peak ${format(Math.max(...values))} in 5 min`),
-      chart(values, kind, format),
+      h("div", "value", atLeast(format(values.at(-1)), Number(unknown.at(-1)))),
+      h(
+        "div",
+        "detail",
+        `peak ${format(Math.max(...values))} in 5 min${unknown.includes(true) ? "; gray is unknown" : ""}`,
+      ),
+      chart(values, unknown, kind, format),
     ),
   );
 }

@@ -3,7 +3,7 @@
 
 import { call, checked } from "./api.js";
 import { h, link, show } from "./dom.js";
-import { byteRate, bytes, capitalized, count, duration, latency, recordRate, timeInSeconds } from "./format.js";
+import { byteRate, bytes, capitalized, count, cpu, duration, latency, recordRate, timeInSeconds } from "./format.js";
 import { InputError } from "./input.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, definitions, field, notice, openChange, rowButton, select } from "./widgets.js";
@@ -32,12 +32,12 @@ function parseQuota(text, key) {
 }
 
 /** @param {Message} client */
-function editQuota({ principal, clientId }) {
+function editQuota({ principal, clientId, idCount }) {
   const user = { entityType: "user", entityName: principal.replace(/^User:/, "") };
   const id = { entityType: "client-id", entityName: clientId };
   /** @type {[label: string, entity: (typeof user)[]][]} */
   const scopes = [[`All clients of ${principal}`, [user]]];
-  if (clientId)
+  if (clientId && !idCount)
     scopes.unshift([`Client id ${clientId} of ${principal}`, [user, id]], [`Client id ${clientId} of any user`, [id]]);
   const scope = select(scopes.map(([label], at) => [at, label]));
   const inputs = QUOTAS.map(() => h("input", { placeholder: "Unchanged" }));
@@ -131,6 +131,7 @@ export function clientTable(page, topic) {
       "name",
       (client) => [
         h("div", "strong", client.clientId || "(no id)", client.isCut && "…"),
+        client.idCount > 0 && h("div", "muted help", `${count(client.idCount)} ids like ${client.sampleId}`),
         h("div", "muted help", client.principal),
         h("div", "narrow", h("div", "muted help", client.host), problems(client), quota(client)),
       ],
@@ -142,6 +143,7 @@ export function clientTable(page, topic) {
       ({ host, software }) => [h("div", "mono nowrap", host), h("div", "muted help", software)],
     ),
     { title: "Topics", kind: "wide name", cell: topicLinks },
+    numbers("CPU", ({ cpuPercent }) => cpuPercent, cpu),
     byteColumn("Produced", "produceRate", "producedBytes"),
     byteColumn("Consumed", "consumeRate", "consumedBytes"),
     numbers("Requests", ({ requestRate }) => requestRate, recordRate, "wide"),
@@ -162,8 +164,8 @@ export function clientTable(page, topic) {
     },
   ];
   if (page.session.mayWrite) columns.push({ title: "", kind: "wide", cell: quota });
-  const words = (/** @type {Message} */ { clientId, principal, host, software, topics }) =>
-    [clientId, principal, host, software, ...topics.map((/** @type {Message} */ { name }) => name)].join(" ");
+  const words = (/** @type {Message} */ { clientId, sampleId, principal, host, software, topics }) =>
+    [clientId, sampleId, principal, host, software, ...topics.map((/** @type {Message} */ { name }) => name)].join(" ");
   const table = new Table(columns, {
     empty: `No client has used this ${topic ? "topic" : "cluster"} in the last 15 minutes.`,
     filter: ["Filter clients", words],
@@ -171,8 +173,15 @@ export function clientTable(page, topic) {
   });
   const notes = h("div", "stack");
   page.poll(async () => {
-    const { gaps, cluster } = await call("Clients", { topic });
-    table.update(cluster.ottlaClients ?? []);
+    const { gaps, cluster, work } = await call("Clients", { topic });
+    /** @type {Message[]} */
+    const clients = cluster.ottlaClients ?? [];
+    table.update(
+      clients.map((client, at) => {
+        const [cpuPercent, idCount, sampleId] = work[at];
+        return { ...client, cpuPercent, idCount, sampleId };
+      }),
+    );
     show(
       notes,
       gaps.length > 0 &&
@@ -188,5 +197,9 @@ export function clientTable(page, topic) {
 
 /** @param {Page} page */
 export function clientsPage(page) {
-  page.render("Clients", { actions: h("span", "muted", "Busiest first, by the last 10 to 20 s") }, clientTable(page));
+  page.render(
+    "Clients",
+    { actions: h("span", "muted", "Busiest first, by the estimated CPU use of the last 10 to 20 s") },
+    clientTable(page),
+  );
 }

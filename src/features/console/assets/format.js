@@ -24,6 +24,10 @@ export const count = ifKnown((value) => whole.format(value));
 export const recordRate = ifKnown((value) => `${compact.format(value)}/s`);
 
 export const percent = ifKnown((value) => `${compact.format(value)}%`);
+/** Of one core, so it can exceed 100. */
+export const cpu = ifKnown(
+  (value) => `${value < 100 ? Number(value.toFixed(value < 1 ? 2 : 1)) : whole.format(value)}%`,
+);
 export const latency = ifKnown((ms) =>
   ms < 1000 ? `${Number(ms.toPrecision(3))} ms` : `${compact.format(ms / 1000)} s`,
 );

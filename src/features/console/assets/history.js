@@ -1,21 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// The last 24 hours of the cluster, a broker, a topic or a group. Each broker keeps its own part since its start.
+// The last 24 hours of the cluster, a broker, a topic or a group. Each broker keeps its own part.
 
 import { call } from "./api.js";
+import { isIncomplete } from "./charts.js";
 import { h, show } from "./dom.js";
-import { byteRate, capitalized, count, latency, percent, sum, timeInSeconds } from "./format.js";
-import { Table, texts } from "./table.js";
+import { eventTable, mergeEvents } from "./events.js";
+import { byteRate, count, cpu, latency, percent, recordRate, sum, timeInSeconds } from "./format.js";
 import { markLegend, TimeChart } from "./timechart.js";
-import { badge, notice, section, select } from "./widgets.js";
+import { notice, section, select } from "./widgets.js";
 
+/** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./page.js").Page} Page */
+/** @typedef {import("./timechart.js").Frame} Frame */
+/** @typedef {import("./timechart.js").Line} Line */
 /** @typedef {import("./timechart.js").Mark} Mark */
-/** @typedef {{now: number, startedAt: number, first: number, step: number, series: Record<string, (number | null)[]>, events: Mark[]}} History */
+/**
+ * @typedef {object} History
+ * @property {number} now
+ * @property {number} startedAt
+ * @property {number} first
+ * @property {number} step
+ * @property {Record<string, (number | null)[]>} series
+ * @property {import("./events.js").BrokerEvent[]} events
+ * @property {boolean} [countsBrokers] in the series `brokers`; 0.4.0 does not
+ */
 /** @typedef {{node: number, result: History}} Part */
 /** @typedef {[series: string, title: string, detail: string, format: typeof count]} Subject */
 
 const HOUR = 3_600_000;
 const MIN_SPAN = 300_000;
+const BUSIEST_TOPICS = 5;
 const SPAN = "ottla.span";
 
 /** @type {Subject[]} */
@@ -26,6 +40,9 @@ const THROUGHPUT = [
 /** @type {Subject[]} */
 const OF_BROKERS = [
   ...THROUGHPUT,
+  ["requests", "Requests", "of clients and other brokers", recordRate],
+  ["cpu", "CPU", "of the process, in percent of one core", cpu],
+  ["connections", "Connections", "of clients and other brokers", count],
   ["produceLatency", "Produce latency", "99th percentile, with replication", latency],
   ["commitLatency", "Disk latency", "99th percentile of a write and sync of the journal", latency],
   ["fetchLatency", "Fetch latency", "99th percentile, of consumers that have records to read", latency],
@@ -44,58 +61,133 @@ function valueAt({ series, first, step }, name, time) {
 }
 
 /** @param {Part[]} parts */
-function frameOf(parts) {
-  // All brokers see the same events, and the one that has run longest has the most.
-  const [{ first, step, startedAt, now, events }] = parts
-    .map(({ result }) => result)
-    .sort((a, b) => a.startedAt - b.startedAt);
+function timesOf(parts) {
+  const [{ first, step, startedAt, now }] = parts.map(({ result }) => result).sort((a, b) => a.startedAt - b.startedAt);
   const start = Math.max(first, Math.floor(Math.min(startedAt, now - MIN_SPAN) / step) * step);
-  const times = Array.from({ length: Math.floor((now - start) / step) + 1 }, (_, at) => start + at * step);
-  return { times, marks: events.toSorted((a, b) => b.time - a.time) };
+  return Array.from({ length: Math.floor((now - start) / step) + 1 }, (_, at) => start + at * step);
+}
+
+/**
+ * What a broker has recorded about a step.
+ * @param {History} history
+ * @param {number} time
+ * @returns {import("./charts.js").BrokerCount}
+ */
+function brokersAt(history, time) {
+  if (history.countsBrokers) return valueAt(history, "brokers", time);
+  return time >= history.startedAt && time + history.step / 2 < history.now ? undefined : null;
+}
+
+/**
+ * The steps in which a sum over `parts` lacks a broker. Those before the first sample are none, nor is one that has just begun.
+ * @param {Part[]} parts
+ * @param {number[]} times
+ * @param {boolean} isOneBroker the other brokers do not matter
+ */
+function unknownSteps(parts, times, isOneBroker) {
+  const counts = times.map((time) => parts.map(({ result }) => brokersAt(result, time)));
+  const hasSample = counts.map((some) => some.some((one) => one !== null));
+  const isYoung = parts.every(({ result }) => result.startedAt >= times[0]);
+  const first = isYoung ? hasSample.indexOf(true) : 0;
+  return counts.map((some, at) => {
+    if (first < 0 || at < first || (at === times.length - 1 && !hasSample[at])) return false;
+    return isOneBroker ? !hasSample[at] : isIncomplete(some);
+  });
+}
+
+/**
+ * A broker that was recording and has no value had no traffic.
+ * @param {Part[]} parts
+ * @param {string[]} names of the series to add up
+ * @param {number[]} times
+ */
+function totals(parts, names, times) {
+  return times.map((time) => {
+    const recording = parts.filter(({ result }) => brokersAt(result, time) !== null);
+    const values = recording.flatMap(({ result }) => names.map((name) => valueAt(result, name, time) ?? 0));
+    return recording.length > 0 ? sum(values) : null;
+  });
+}
+
+/**
+ * @param {Part[]} parts
+ * @param {string} name
+ * @param {number[]} times
+ * @returns {Line[]}
+ */
+function brokerLines(parts, name, times) {
+  return parts.map(({ node, result }) => ({
+    label: `Broker ${node}`,
+    color: node,
+    values: times.map((time) => valueAt(result, name, time)),
+  }));
+}
+
+/**
+ * With their values and authors, where the broker and the user's rights allow it.
+ * @param {Part[]} parts
+ * @param {number} spanMs
+ */
+function detailedEvents(parts, spanMs) {
+  const load = (/** @type {Part} */ { node, result }) =>
+    result.countsBrokers ? call("Events", { spanMs }, node).catch(() => result.events) : result.events;
+  return Promise.all(parts.map(load));
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Part[]} parts the brokers to add up
+ * @param {number} spanMs
+ * @param {number[]} times
+ * @returns {Promise<Line[]>}
+ */
+async function busiestTopics(cluster, parts, spanMs, times) {
+  /** @type {Map<string, number>} */
+  const weights = new Map();
+  const ranking = parts.filter(({ result }) => result.countsBrokers);
+  /** @type {any[]} */
+  const lists = await Promise.all(ranking.map(({ node }) => cluster.on(node, "BusiestTopics", { spanMs })));
+  for (const rows of lists) {
+    for (const [topic, weight] of rows ?? []) weights.set(topic, (weights.get(topic) ?? 0) + weight);
+  }
+  const busiest = [...weights].sort((a, b) => b[1] - a[1]).slice(0, BUSIEST_TOPICS);
+  const lines = [];
+  // One after the other, because a node runs few calls at a time.
+  for (const topic of busiest.map(([name]) => name).sort()) {
+    const params = { topic, spanMs, withoutEvents: true };
+    const loading = parts.map(async ({ node }) => ({ node, result: await cluster.on(node, "History", params) }));
+    /** @type {{node: number, result: any}[]} */
+    const ofTopic = await Promise.all(loading);
+    if (ofTopic.some(({ result }) => !result)) break;
+    const values = totals(ofTopic, ["produced", "consumed"], times);
+    lines.push({ label: topic, color: lines.length, values, isSum: true });
+  }
+  return lines;
 }
 
 /**
  * @param {Part[]} parts
  * @param {{id: number}[]} brokers all that are registered
- * @param {number} since from when the chart combines the brokers' values
  */
-function gapNotice(parts, brokers, since) {
-  const oldest = Math.min(...parts.map(({ result }) => result.startedAt));
-  const gaps = brokers.flatMap(({ id }) => {
-    const own = parts.find(({ node }) => node === id)?.result;
-    if (!own) return `Broker ${id} does not respond, so its part is missing, also in the past. `;
-    const isPartial = own.startedAt > Math.max(since, oldest) + own.step;
-    return isPartial ? `The part of broker ${id} is missing before its start at ${timeInSeconds(own.startedAt)}. ` : [];
-  });
+function gapNotice(parts, brokers) {
+  const gaps = brokers
+    .filter(({ id }) => !parts.some(({ node }) => node === id))
+    .map(({ id }) => `Broker ${id} does not respond, so its part is missing until it is back, also in the past. `);
   return gaps.length > 0 && notice("warn", "This history is incomplete", gaps);
-}
-
-function eventTable() {
-  /** @type {Record<string, import("./widgets.js").Tone>} */
-  const tones = { restart: "bad", election: "warn", setting: "info", disk: "warn" };
-  /** @type {import("./table.js").Column<Mark>[]} */
-  const columns = [
-    { title: "Time", cell: ({ time }) => timeInSeconds(time) },
-    { title: "Kind", kind: "wide", cell: ({ kind }) => badge(tones[kind], capitalized(kind)) },
-    texts("Event", ({ text }) => text, "name"),
-  ];
-  return new Table(columns, {
-    empty: "Nothing has happened in this time.",
-    filter: ["Filter events", ({ kind, text }) => `${kind} ${text}`],
-  });
 }
 
 /**
  * @param {Page} page
  * @param {Subject[]} subjects
  * @param {object} options
- * @param {object} [options.params] a topic or a group
- * @param {(values: number[]) => number} [options.combine] makes one line of the brokers' values
- * @param {number} [options.node] only this broker's line
+ * @param {object} [options.params] a topic or a group. Without it, there is also a chart of the busiest topics.
+ * @param {(parts: Part[], subject: Subject, frame: Required<Frame>) => [Frame, Line[]]} [options.draw] by default a line
+ *   for each broker
+ * @param {number} [options.node] only this broker
  * @param {string} [options.absent] what to say if no broker has a series
  * @param {(marks: Mark[]) => void} [options.onMarks]
  */
-function historyCharts(page, subjects, { params, combine, node, absent, onMarks }) {
+function historyCharts(page, subjects, { params, draw, node, absent, onMarks }) {
   const span = select([
     [24 * HOUR, "Last 24 hours"],
     [6 * HOUR, "Last 6 hours"],
@@ -105,11 +197,10 @@ function historyCharts(page, subjects, { params, combine, node, absent, onMarks 
   span.ariaLabel = "Time range";
   span.value = sessionStorage.getItem(SPAN) ?? span.value;
   const charts = subjects.map(([, ...rest]) => new TimeChart(...rest));
-  const grid = h(
-    "div",
-    charts.length > 1 ? "grid charts" : "stack",
-    charts.map(({ element }) => element),
-  );
+  const busiest = params ? undefined : new TimeChart("Busiest topics", "produced and consumed bytes", byteRate);
+  const elements = charts.map(({ element }) => element);
+  if (busiest) elements.splice(THROUGHPUT.length, 0, busiest.element);
+  const grid = h("div", charts.length > 1 ? "grid charts" : "stack", elements);
   const [note, hint] = [h("span", "muted"), h("div", "stack")];
   let age = 0;
   const refresh = page.poll(async (cluster) => {
@@ -122,34 +213,25 @@ function historyCharts(page, subjects, { params, combine, node, absent, onMarks 
     if (grid.hidden) return cluster.failures.clear();
     age = Math.max(...parts.map(({ result }) => result.now - result.startedAt));
     if (age > HOUR && spanMs < Number(span.value)) return refresh();
-    const frame = frameOf(parts);
-    subjects.forEach(([name, title], at) => {
-      const lines = parts
-        .filter((part) => node === undefined || part.node === node)
-        .map((part) => ({
-          label: `Broker ${part.node}`,
-          color: part.node,
-          values: frame.times.map((time) => valueAt(part.result, name, time)),
-        }));
-      const known = frame.times.map((_, step) => lines.flatMap(({ values }) => values[step] ?? []));
-      charts[at].update(
-        frame,
-        combine
-          ? [{ label: title, color: at, values: known.map((some) => (some.length ? combine(some) : null)) }]
-          : lines,
-      );
+    const shown = parts.filter((part) => node === undefined || part.node === node);
+    const times = timesOf(parts);
+    const marks = mergeEvents(onMarks ? await detailedEvents(parts, spanMs) : parts.map(({ result }) => result.events));
+    const frame = { times, marks, unknown: unknownSteps(shown, times, node !== undefined) };
+    subjects.forEach((subject, at) => {
+      const [own, lines] = draw?.(shown, subject, frame) ?? [{ times, marks }, brokerLines(shown, subject[0], times)];
+      charts[at].update(own, lines);
     });
     const [youngest] = parts.toSorted((a, b) => b.result.startedAt - a.result.startedAt);
     const { startedAt, now, step } = youngest.result;
-    if (node === undefined) show(hint, gapNotice(parts, brokers, combine ? frame.times[0] : Infinity));
+    if (node === undefined) show(hint, gapNotice(parts, brokers));
     show(
       note,
       `Steps of ${step / 1000} s. `,
-      startedAt > now - Number(span.value) &&
-        `Broker ${youngest.node} has history since its start at ${timeInSeconds(startedAt)}. `,
+      startedAt > now - Number(span.value) && `Broker ${youngest.node} has history since ${timeInSeconds(startedAt)}. `,
       parts.every(({ result }) => !result.series[subjects[0][0]]) && absent,
     );
-    onMarks?.(frame.marks);
+    onMarks?.(marks);
+    busiest?.update(frame, await busiestTopics(cluster, shown, spanMs, times));
     if (!onMarks) cluster.failures.clear(); // The rest of the page reports them.
   }, 10_000);
   span.addEventListener("change", () => {
@@ -184,7 +266,16 @@ export function brokerHistory(page, node) {
  */
 export function topicHistory(page, topic) {
   const absent = "This topic has had no traffic, or is not among the 250 busiest of any broker.";
-  return historyCharts(page, THROUGHPUT, { params: { topic }, combine: sum, absent });
+  return historyCharts(page, THROUGHPUT, {
+    params: { topic },
+    draw: (parts, [name, title], frame) => {
+      const total = { label: title, color: 0, values: totals(parts, [name], frame.times), isSum: true };
+      // Where the total is unknown, the brokers' lines show what is known.
+      const known = parts.filter(({ result }) => frame.unknown.includes(true) && result.series[name]);
+      return [frame, [total, ...brokerLines(known, name, frame.times)]];
+    },
+    absent,
+  });
 }
 
 /**
@@ -195,7 +286,15 @@ export function lagHistory(page, group) {
   const absent = "This group has not been measured yet, or is not among the 500 with the most lag of its coordinator.";
   return historyCharts(page, [["lag", "Lag", "in records, of the partitions with an offset", count]], {
     params: { group },
-    combine: (values) => Math.max(...values),
+    draw: (parts, [name, title], frame) => {
+      // Only the group's coordinator has a value, so a step with any is known.
+      const values = frame.times.map((time) => {
+        const known = parts.flatMap(({ result }) => valueAt(result, name, time) ?? []);
+        return known.length > 0 ? Math.max(...known) : null;
+      });
+      const unknown = frame.unknown.map((isUnknown, at) => isUnknown && values[at] === null);
+      return [{ ...frame, unknown }, [{ label: title, color: 0, values }]];
+    },
     absent,
   });
 }

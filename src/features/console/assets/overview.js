@@ -167,7 +167,7 @@ export function overviewPage(page) {
   });
   page.poll(async (cluster) => {
     const results = await cluster.onAll("TopicStats");
-    show(traffic, trafficCards(addHistories(results.map(({ result }) => result.history))));
+    show(traffic, trafficCards(addHistories(results.map(({ result }) => result))));
     cluster.failures.clear(); // The health notices name those brokers.
   });
 }
@@ -222,6 +222,9 @@ export function brokerPage(page, id) {
       ),
     );
     directories.update(report.directories());
-    show(traffic, trafficCards((await call("TopicStats", {}, node)).history));
+    const { history: rates, brokers } = await call("TopicStats", {}, node);
+    /** @type {boolean[]} */
+    const unknown = rates[0].map((/** @type {number} */ _, /** @type {number} */ at) => brokers?.[at] === null);
+    show(traffic, trafficCards({ rates, unknown }));
   });
 }

@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 // TimeChart: lines over time, drawn by Chart.js, with marks for events and the values under the pointer.
 
+import { runsOf } from "./charts.js";
 import { h, show } from "./dom.js";
 import { byteRate, count, percent, timeInSeconds } from "./format.js";
 
-/** @typedef {{time: number, kind: string, text: string}} Mark */
-/** @typedef {{label: string, color: number, values: (number | null)[]}} Line */
-/** @typedef {{times: number[], marks: Mark[]}} Frame */
+/** @typedef {{time: number, kind: string, text: string, values?: string, authors?: string}} Mark */
+/** @typedef {{label: string, color: number, values: (number | null)[], isSum?: boolean}} Line */
+/**
+ * @typedef {object} Frame
+ * @property {number[]} times
+ * @property {Mark[]} marks
+ * @property {boolean[]} [unknown] In these steps a sum is only a lower bound, so a gray band is drawn instead.
+ */
 
 const { Chart } = /** @type {any} */ (globalThis);
 
 // These can be read on the light and on the dark background.
 const COLORS = ["#14a394", "#8b63e6", "#3d7ff0", "#e08a1e", "#d9569b", "#6fa832", "#28a7d6", "#a5775a"];
 /** @type {Record<string, string>} */
-const MARK_COLORS = { restart: "#e05252", election: "#d6981f", setting: "#5b8def", disk: "#a566d9" };
+const MARK_COLORS = { restart: "#e05252", election: "#d6981f", setting: "#5b8def", disk: "#a566d9", topic: "#3aa655" };
 const GRID = "rgb(128 138 150 / 18%)";
+const UNKNOWN_BAND = "rgb(128 138 150 / 22%)";
 const MINUTE = 60_000;
 const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360];
 const MAX_TIP_MARKS = 4;
@@ -38,7 +45,13 @@ function dot(color) {
 
 export function markLegend() {
   const kinds = Object.entries(MARK_COLORS).map(([kind, color]) => h("span", {}, dot(color), kind));
-  return h("div", "actions muted", "Dashed lines:", kinds);
+  return h(
+    "div",
+    "actions muted",
+    "Dashed lines:",
+    kinds,
+    h("span", {}, "Gray band: unknown, because a broker's part is missing"),
+  );
 }
 
 export class TimeChart {
@@ -46,8 +59,8 @@ export class TimeChart {
   #tip = h("div", { class: "tip", role: "tooltip", hidden: true });
   /** @type {any} */
   #chart;
-  /** @type {Mark[]} */
-  #marks = [];
+  /** @type {Required<Frame>} */
+  #frame = { times: [], marks: [], unknown: [] };
 
   /**
    * @param {string} title
@@ -70,24 +83,33 @@ export class TimeChart {
    * @param {Frame} frame
    * @param {Line[]} lines
    */
-  update({ times, marks }, lines) {
+  update({ times, marks, unknown = [] }, lines) {
     if (!this.#canvas.isConnected) return;
     this.#chart ??= this.#create();
-    this.#marks = marks;
+    this.#frame = { times, marks, unknown };
     const { data, options } = this.#chart;
     // A line that the user has switched off stays so, as long as its object does.
-    data.datasets = lines.map(({ label, color, values }) =>
-      Object.assign(data.datasets.find((/** @type {Line} */ old) => old.label === label) ?? { label }, {
+    data.datasets = lines.map(({ label, color, values, isSum }) => {
+      // A lower bound stays in the data for the values under the pointer.
+      const isDrawn = values.map((value, at) => value !== null && !(isSum && unknown[at]));
+      const isHidden = (/** @type {any} */ { p0DataIndex, p1DataIndex }) =>
+        !isDrawn[p0DataIndex] || !isDrawn[p1DataIndex];
+      return Object.assign(data.datasets.find((/** @type {Line} */ old) => old.label === label) ?? { label }, {
+        isSum,
         data: values.map((y, at) => ({ x: times[at], y })),
         borderColor: COLORS[color % COLORS.length],
         backgroundColor: COLORS[color % COLORS.length],
-        pointRadius: values.map((_, at) => ((values[at - 1] ?? values[at + 1] ?? null) === null ? 1.5 : 0)),
-      }),
-    );
+        segment: isSum
+          ? { borderColor: (/** @type {any} */ part) => (isHidden(part) ? "transparent" : undefined) }
+          : undefined,
+        pointRadius: isDrawn.map((drawn, at) => (drawn && !isDrawn[at - 1] && !isDrawn[at + 1] ? 1.5 : 0)),
+        pointHoverRadius: isDrawn.map((drawn) => (drawn ? 4 : 0)),
+      });
+    });
     Object.assign(options.scales.x, { min: times[0], max: times.at(-1) });
     const top = Math.max(4, ...lines.map(({ values }) => Math.max(...values.map(Number))));
     if (this.format === byteRate) options.scales.y.ticks.stepSize = 2 ** Math.ceil(Math.log2(top / 5));
-    options.plugins.legend.display = lines.length > 1;
+    options.plugins.legend.display = lines.length > 1 || lines.some(({ label }) => label !== this.#canvas.ariaLabel);
     this.#chart.update();
   }
 
@@ -117,14 +139,21 @@ export class TimeChart {
         tooltip: { enabled: false, external: (/** @type {any} */ { tooltip }) => this.#showTip(tooltip) },
       },
     };
-    const marks = { id: "marks", beforeDatasetsDraw: (/** @type {any} */ chart) => this.#drawMarks(chart) };
+    const marks = { id: "marks", beforeDatasetsDraw: (/** @type {any} */ chart) => this.#drawBackground(chart) };
     return new Chart(this.#canvas, { type: "line", data: { datasets: [] }, options, plugins: [marks] });
   }
 
   /** @param {any} chart */
-  #drawMarks({ ctx, chartArea, scales }) {
+  #drawBackground({ ctx, chartArea, scales }) {
+    const { times, marks, unknown } = this.#frame;
     ctx.save();
-    for (const { time, kind } of this.#marks) {
+    ctx.fillStyle = UNKNOWN_BAND;
+    for (const [first, last] of runsOf(unknown, true)) {
+      const left = scales.x.getPixelForValue(times[first - 1] ?? times[first]);
+      const right = scales.x.getPixelForValue(times[last + 1] ?? times[last]);
+      ctx.fillRect(left, chartArea.top, right - left, chartArea.bottom - chartArea.top);
+    }
+    for (const { time, kind } of marks) {
       const x = Math.round(Math.min(scales.x.getPixelForValue(time), chartArea.right));
       if (x < chartArea.left) continue;
       ctx.fillStyle = MARK_COLORS[kind];
@@ -140,13 +169,15 @@ export class TimeChart {
     if (this.#tip.hidden) return;
     const { x: time } = dataPoints[0].parsed;
     const reach = Math.max(10_000, this.#chart.scales.x.getValueForPixel(caretX + 5) - time);
-    const near = this.#marks.filter((mark) => Math.abs(mark.time - time) <= reach);
+    const near = this.#frame.marks.filter((mark) => Math.abs(mark.time - time) <= reach);
     show(
       this.#tip,
       h("div", "muted", timeInSeconds(time)),
-      dataPoints.map(({ dataset, parsed }) =>
-        h("div", {}, dot(dataset.borderColor), `${dataset.label}: `, h("span", "strong", this.format(parsed.y))),
-      ),
+      dataPoints.map(({ dataset, dataIndex, parsed }) => {
+        const prefix = dataset.isSum && this.#frame.unknown[dataIndex] ? "unknown, at least " : "";
+        const value = h("span", "strong", this.format(parsed.y));
+        return h("div", {}, dot(dataset.borderColor), `${dataset.label}: ${prefix}`, value);
+      }),
       near.slice(0, MAX_TIP_MARKS).map(({ kind, text }) => h("div", "muted", dot(MARK_COLORS[kind]), text)),
       near.length > MAX_TIP_MARKS && h("div", "muted", `and ${near.length - MAX_TIP_MARKS} more`),
     );

@@ -61,7 +61,9 @@ async function loadTopics(cluster) {
  */
 async function loadHistories(cluster, topics) {
   const results = await cluster.onAll("TopicHistory", { topics });
-  return new Map(topics.map((name, at) => [name, addHistories(results.map(({ result }) => result[at]))]));
+  const partsOf = (/** @type {number} */ at) =>
+    results.map(({ result }) => ({ history: result[at], brokers: result[topics.length] }));
+  return new Map(topics.map((name, at) => [name, addHistories(partsOf(at))]));
 }
 
 function createTopic() {
@@ -132,8 +134,11 @@ export function topicsPage(page, onlyProblems) {
     title,
     kind: "number wide",
     sort: ({ stats }) => stats[at],
-    cell: ({ name, stats }) =>
-      h("div", "rate", byteRate(stats[at]), chart(histories.get(name)?.[rate] ?? [0, 0], kind)),
+    cell: ({ name, stats }) => {
+      const history = histories.get(name);
+      const now = atLeast(byteRate(stats[at]), Number(history?.unknown.at(-1) ?? false));
+      return h("div", "rate", now, chart(history?.rates[rate] ?? [0, 0], history?.unknown ?? [], kind));
+    },
   });
   /** @type {import("./table.js").Column<Topic>[]} */
   const columns = [
@@ -356,7 +361,7 @@ export function topicPage(page, topic, tab = "records", ...place) {
       ),
       remote + pending > 0 &&
         stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
-      trafficCards(addHistories([...histories.values()])),
+      trafficCards(histories.get(topic) ?? addHistories([])),
     );
     partitions.update(rows);
   });

@@ -2,10 +2,13 @@
 #include "features/console/history/node_sampler.h"
 
 #include <algorithm>
+#include <chrono>
 #include <numeric>
 #include <utility>
 
+#include "base/process_stats.h"
 #include "features/console/history/time_series.h"
+#include "ottla/workers.h"
 #include "storage/directory/log_store.h"
 
 namespace ottla::console::history {
@@ -18,8 +21,9 @@ struct LatencySource {
     std::string_view label;
 };
 constexpr std::string_view kCommitMetric = "ottla_journal_sync_duration_seconds";
+constexpr std::string_view kRequestMetric = "ottla_request_duration_seconds";
 constexpr LatencySource kLatencySources[] = {
-    {"produceLatency", "ottla_request_duration_seconds", R"(api="Produce")"},
+    {"produceLatency", kRequestMetric, R"(api="Produce")"},
     {"fetchLatency", "ottla_consumer_fetch_duration_seconds", R"("behind")"},
     {"pollLatency", "ottla_consumer_fetch_duration_seconds", R"("end")"},
     {"commitLatency", kCommitMetric, ""}};
@@ -61,6 +65,36 @@ float percentile_99(const BucketCounts& counts) {
     return lower;
 }
 
+Task<> NodeSampler::add_load(Duration elapsed, std::map<std::string_view, float>& values) {
+    constexpr std::string_view kBrokerListeners = R"(side="clients")";
+    uint64_t requests = 0;
+    int64_t connections = 0;
+    for (uint32_t shard = 0; shard < frontend_.router().count(); ++shard) {
+        const Metrics& metrics = frontend_.instance_on(ShardIndex{shard}).services().metrics;
+        for (const auto& histogram : metrics.histograms()) {
+            if (histogram.name != kRequestMetric || !histogram.labels.contains(kBrokerListeners))
+                continue;
+            for (size_t i = 0; i <= Histogram::kBounds.size(); ++i)
+                requests += histogram.value.count(i);
+        }
+        for (const auto& gauge : metrics.gauges()) {
+            if (gauge.name == "ottla_connections" && gauge.labels == kBrokerListeners)
+                connections += gauge.value.value();
+        }
+    }
+    const float seconds = std::max(std::chrono::duration<float>(elapsed).count(), 0.001F);
+    values["requests"] =
+        static_cast<float>(requests - std::exchange(requests_, requests)) / seconds;
+    values["connections"] = static_cast<float>(connections);
+    const ProcessStats* const stats = process_stats(frontend_.runtime());
+    if (stats == nullptr) co_return;
+    // It reads files of /proc.
+    auto read_cpu = [stats] { return stats->process_usage().cpu; };
+    const Duration cpu = co_await run_on_worker(frontend_.runtime(), read_cpu);
+    if (const std::optional<Duration> before = std::exchange(cpu_, cpu))
+        values["cpu"] = 100 * std::chrono::duration<float>(cpu - *before).count() / seconds;
+}
+
 Task<std::map<std::string_view, float>> NodeSampler::sample() {
     const broker::Services& services = frontend_.services();
     const Duration elapsed =
@@ -79,6 +113,7 @@ Task<std::map<std::string_view, float>> NodeSampler::sample() {
         for (size_t i = 0; i < gained.size(); ++i) gained[i] = total[i] - gained[i];
         values[name] = percentile_99(gained);
     }
+    co_await add_load(elapsed, values);
     const std::vector<storage::DirectoryUse> directories = services.store.uses(/*with_logs=*/false);
     values["diskBusy"] = percent_of(busiest.count(), elapsed.count() * std::ssize(directories));
     for (const storage::DirectoryUse& directory : directories) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// NodeSampler: the latencies and the disks of this broker since the last sample. It reads the histograms that the shards
+// NodeSampler: the requests, latencies, CPU time and disks of this broker since the last sample. It reads what the shards
 // keep for /metrics, so requests pay nothing for it.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -28,9 +29,14 @@ public:
     Task<std::map<std::string_view, float>> sample();
 
 private:
+    Task<> add_load(Duration elapsed, std::map<std::string_view, float>& values);
+
     server::Frontend& frontend_;
     Instant sampled_at_;
     std::map<std::string_view, BucketCounts> counts_;
+    uint64_t requests_ = 0;
+    /// Nothing before the first sample, which would include the recovery of the logs.
+    std::optional<Duration> cpu_;
     /// By shard.
     std::vector<Duration> commit_times_;
 };

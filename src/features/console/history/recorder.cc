@@ -5,13 +5,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "base/settings/access.h"
+#include "base/settings/logs.h"
+#include "base/time_slice.h"
 #include "config/node_facts.h"
 #include "ottla/workers.h"
 #include "shard/metadata_view.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::console::history {
 
@@ -19,10 +24,14 @@ namespace {
 
 /// With more committed offsets, the lag is measured less often than it is recorded.
 constexpr size_t kPartitionsPerStep = 5000;
-constexpr size_t kMaxGroupIdBytes = 1000;
 constexpr Duration kEventInterval = std::chrono::seconds(1);
 /// A disk counts as slow for longer than this.
-constexpr Duration kSlowDiskInterval = std::chrono::seconds(2);
+constexpr Duration kDiskInterval = std::chrono::seconds(2);
+constexpr Duration kSaveInterval = std::chrono::seconds(30);
+/// After a new event.
+constexpr Duration kMinSaveInterval = std::chrono::seconds(5);
+/// A large file is saved less often.
+constexpr size_t kMaxSavedBytesPerSecond = 32UZ * 1024;
 
 Task<> until_stopped(Task<Status> loop) { (void)co_await std::move(loop); }
 
@@ -47,20 +56,68 @@ TopSeries::Sample thinned(TopSeries::Sample all,
     return sample;
 }
 
+bool is_full(const DiskSpace& space, int64_t reserve_bytes) {
+    const auto bytes = [](uint64_t count) {
+        return static_cast<int64_t>(std::min<uint64_t>(count, INT64_MAX));
+    };
+    const auto condition = health::judge_disk({.directory = {},
+                                               .total_bytes = bytes(space.size),
+                                               .free_bytes = bytes(space.free),
+                                               .reserve_bytes = reserve_bytes});
+    return condition && health::severity_of(*condition) == health::Verdict::broken;
+}
+
+Task<TopSeries::Entries> copy_entries(Runtime& runtime, const TopSeries& top) {
+    TopSeries::Entries copy;
+    TimeSlice slice(runtime);
+    for (const std::string& name : top.names()) {
+        if (slice.is_over()) co_await slice.yield();
+        const auto found = top.entries().find(name);
+        // A sample may have replaced names meanwhile, but the copy has no more than there were.
+        if (found != top.entries().end()) copy.insert(*found);
+    }
+    co_return copy;
+}
+
 }  // namespace
 
 void Recorder::start() {
     started_at_ = frontend_.runtime().wall_time();
-    events_["restart"].push_back(
-        {.kind = "restart",
-         .text = fmt::format("Broker {} started", frontend_.services().node.id.value()),
-         .time = started_at_});
+    events_.add({.kind = "restart",
+                 .text = fmt::format("Broker {} started", frontend_.services().node.id.value()),
+                 .time = started_at_});
+    background_.spawn(until_stopped(record_slow_disks()));
+    background_.spawn(until_stopped(record_full_disks()));
+    background_.spawn(record_events());
+    background_.spawn(restore_and_record());
+}
+
+Task<> Recorder::restore_and_record() {
+    std::optional<SavedHistory> saved = co_await store_.load();
+    if (saved) {
+        started_at_ = std::min(started_at_, saved->started_at);
+        node_.merge(saved->node);
+        topics_.restore(std::move(saved->topics));
+        groups_.restore(std::move(saved->groups));
+        events_.add_earlier(std::move(saved->events));
+    }
+    is_restored_ = true;
     // Apart, so that a hung disk or a silent leader leaves a gap only in its own series.
     background_.spawn(until_stopped(record_node()));
     background_.spawn(until_stopped(record_traffic()));
     background_.spawn(until_stopped(record_groups()));
-    background_.spawn(until_stopped(record_slow_disks()));
-    background_.spawn(record_events());
+    background_.spawn(until_stopped(keep_saved()));
+}
+
+Task<> Recorder::stop() {
+    co_await background_.close();
+    if (std::exchange(is_restored_, false)) (void)co_await save();
+}
+
+void Recorder::add_author(broker::AuthoredChange change) {
+    // A dedicated controller, or a broker without the console, records nothing.
+    if (started_at_ != WallTime{0})
+        events_.add_author(std::move(change), frontend_.runtime().wall_time());
 }
 
 Task<Result<WallTime>> Recorder::next_step() {
@@ -75,14 +132,19 @@ Task<Status> Recorder::record_node() {
     for (NodeSampler sampler(frontend_);;) {
         CO_TRY(const WallTime time, co_await next_step());
         const auto values = co_await sampler.sample();
-        for (const auto& [name, value] : values) node_[name].add(time, value, Summary::peak);
+        for (const auto& [name, value] : values)
+            node_[std::string(name)].add(time, value, Summary::peak);
     }
 }
 
 Task<Status> Recorder::record_traffic() {
     while (true) {
         CO_TRY(const WallTime time, co_await next_step());
-        const auto rates = co_await traffic_.mean_rates(std::chrono::milliseconds(kFineStepMs));
+        constexpr Duration kStep = std::chrono::milliseconds(kFineStepMs);
+        // Just after a start, or while this broker is fenced.
+        const float brokers = traffic_.max_live_brokers(kStep);
+        if (std::isnan(brokers)) continue;
+        const auto rates = co_await traffic_.mean_rates(kStep);
         Rates total;
         auto summarize = [&, image = frontend_.services().metadata.image_pointer(),
                           kept = topics_.names()] {
@@ -100,6 +162,7 @@ Task<Status> Recorder::record_traffic() {
         topics_.add(time, sample);
         node_["produced"].add(time, total.bytes_in, Summary::mean);
         node_["consumed"].add(time, total.bytes_out, Summary::mean);
+        node_[kLiveBrokers].add(time, brokers, Summary::mean);
     }
 }
 
@@ -120,33 +183,52 @@ Task<Status> Recorder::record_groups() {
     }
 }
 
-void Recorder::add_event(ClusterEvent event, WallTime time) {
-    std::deque<ClusterEvent>& of_kind = events_[event.kind];
-    event.time = time;
-    of_kind.push_back(std::move(event));
-    if (of_kind.size() > kMaxEvents) of_kind.pop_front();
+void Recorder::add_disk_event(std::string_view directory, std::string_view what) {
+    events_.add({.kind = "disk",
+                 .text = fmt::format("The disk of {} on broker {} {}", directory,
+                                     frontend_.services().node.id.value(), what),
+                 .time = frontend_.runtime().wall_time()});
 }
 
 Task<Status> Recorder::record_slow_disks() {
     std::set<std::string> slow;
     while (true) {
-        CO_TRY_STATUS(co_await background_.sleep_for(kSlowDiskInterval));
+        CO_TRY_STATUS(co_await background_.sleep_for(kDiskInterval));
         const health::NodeState node = co_await node_view_.state();
         for (const health::DiskSpeed& disk : node.disk_speeds) {
             const bool is_slow = disk.slow_commit_ms > 0;
             const bool has_changed =
                 is_slow ? slow.insert(disk.directory).second : slow.erase(disk.directory) > 0;
-            if (!has_changed) continue;
-            std::string text = fmt::format("The disk of {} on broker {} {}", disk.directory,
-                                           frontend_.services().node.id.value(),
-                                           is_slow ? "turned slow" : "recovered");
-            add_event({"disk", std::move(text)}, frontend_.runtime().wall_time());
+            if (has_changed) add_disk_event(disk.directory, is_slow ? "turned slow" : "recovered");
+        }
+    }
+}
+
+Task<Status> Recorder::record_full_disks() {
+    const broker::Services& services = frontend_.services();
+    constexpr std::string_view kWritable = "has free space again";
+    std::map<std::string, std::string_view> states;
+    while (true) {
+        CO_TRY_STATUS(co_await background_.sleep_for(kDiskInterval));
+        for (const storage::DirectoryUse& use : services.store.uses(/*with_logs=*/false)) {
+            std::string_view state = "is offline";
+            if (!use.is_offline) {
+                const Result<DiskSpace> space = co_await services.ports.files.space(use.log_dir);
+                if (!space) continue;
+                const int64_t reserve =
+                    services.metadata.settings().number(setting::kOttlaDiskReserveBytes);
+                state = is_full(*space, reserve) ? "is full, and rejects writes" : kWritable;
+            }
+            std::string_view& known = states.try_emplace(use.log_dir, kWritable).first->second;
+            if (std::exchange(known, state) != state) add_disk_event(use.log_dir, state);
         }
     }
 }
 
 Task<> Recorder::record_events() {
     const broker::MetadataView& view = frontend_.services().metadata;
+    const std::vector<std::string> sensitive =
+        frontend_.services().node.settings.list(setting::kOttlaSensitiveSettings);
     metadata::ImagePtr seen = view.image_pointer();
     while (!background_.is_stopped()) {
         if (seen == view.image_pointer())
@@ -155,14 +237,50 @@ Task<> Recorder::record_events() {
         const metadata::ImagePtr image = view.image_pointer();
         const WallTime now = frontend_.runtime().wall_time();
         // This may be the last owner of many topics.
-        auto compare = [&] { return events_between(*std::exchange(seen, image), *image); };
+        auto compare = [&] {
+            return events_between(*std::exchange(seen, image), *image, sensitive);
+        };
         const bool is_long = !seen->topics.is_same(image->topics) ||
                              !seen->configs.is_same(image->configs) ||
                              !seen->client_quotas.is_same(image->client_quotas);
         std::vector<ClusterEvent> found =
             co_await run_on_worker(frontend_.runtime(), compare, is_long);
-        for (ClusterEvent& event : found) add_event(std::move(event), now);
+        for (ClusterEvent& event : found) {
+            event.time = now;
+            events_.add(std::move(event));
+        }
+        events_.set_complete_until(image->end);
         if (is_long) (void)co_await background_.sleep_for(kEventInterval);
+    }
+}
+
+Task<size_t> Recorder::save() {
+    Runtime& runtime = frontend_.runtime();
+    const broker::NodeFacts& node = frontend_.services().node;
+    SavedHistory history{node.cluster_id, node.id, started_at_, node_};
+    history.topics = co_await copy_entries(runtime, topics_);
+    history.groups = co_await copy_entries(runtime, groups_);
+    for (const auto& [kind, events] : events_.by_kind()) {
+        const WallTime oldest{runtime.wall_time().value() - kDayMs};
+        for (const ClusterEvent& event : events) {
+            if (event.time >= oldest) history.events.push_back(event);
+        }
+        co_await runtime.yield();
+    }
+    co_return co_await store_.save(std::move(history));
+}
+
+Task<Status> Recorder::keep_saved() {
+    uint64_t saved_revision = 0;
+    for (Instant due = frontend_.runtime().now() + kSaveInterval;;) {
+        CO_TRY_STATUS(co_await background_.sleep_for(kMinSaveInterval));
+        if (frontend_.runtime().now() < due && events_.revision() == saved_revision) continue;
+        saved_revision = events_.revision();
+        due = frontend_.runtime().now() + kSaveInterval;
+        const size_t bytes = co_await save();
+        const Duration pause = std::chrono::seconds(bytes / kMaxSavedBytesPerSecond);
+        if (pause > kMinSaveInterval)
+            CO_TRY_STATUS(co_await background_.sleep_for(pause - kMinSaveInterval));
     }
 }
 

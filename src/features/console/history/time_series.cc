@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/console/history/time_series.h"
 
+#include <bit>
 #include <functional>
 #include <numeric>
+
+#include "protocol/wire.h"
 
 namespace ottla::console::history {
 
@@ -15,6 +18,35 @@ float sum_of(const std::vector<float>& values) {
 }
 
 }  // namespace
+
+template <int64_t Size>
+void TimeSeries::Ring<Size>::write(protocol::Writer& out) const {
+    out.int64(last_);
+    out.int32(samples_);
+    for (const float value : values_) out.uint32(std::bit_cast<uint32_t>(value));
+}
+
+template <int64_t Size>
+void TimeSeries::Ring<Size>::read(protocol::Reader& in) {
+    last_ = in.int64();
+    samples_ = in.int32();
+    if (last_ < 0 || last_ > INT64_MAX / 2 || samples_ < 0 || samples_ > INT32_MAX / 2)
+        in.fail("a step is out of range");
+    for (float& value : values_) {
+        value = std::bit_cast<float>(in.uint32());
+        if (std::isinf(value)) in.fail("a value is infinite");
+    }
+}
+
+void TimeSeries::write(protocol::Writer& out) const {
+    fine_.write(out);
+    coarse_.write(out);
+}
+
+void TimeSeries::read(protocol::Reader& in) {
+    fine_.read(in);
+    coarse_.read(in);
+}
 
 void TopSeries::admit(const Sample& sample) {
     std::vector<std::string> ranked = names();

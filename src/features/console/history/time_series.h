@@ -18,6 +18,11 @@
 
 #include "ottla/types.h"
 
+namespace ottla::protocol {
+class Reader;
+class Writer;
+}  // namespace ottla::protocol
+
 namespace ottla::console::history {
 
 /// The value of a step without a sample.
@@ -41,6 +46,10 @@ public:
                                       : coarse_.at(time.value() / kCoarseStepMs);
     }
 
+    /// In the format of history_file.h. Bytes that no series can have make `in` fail.
+    void write(protocol::Writer& out) const;
+    void read(protocol::Reader& in);
+
 private:
     template <int64_t Size>
     class Ring {
@@ -63,6 +72,8 @@ private:
         [[nodiscard]] float at(int64_t step) const {
             return step > last_ || step <= last_ - Size ? kNoValue : values_[index(step)];
         }
+        void write(protocol::Writer& out) const;
+        void read(protocol::Reader& in);
 
     private:
         static size_t index(int64_t step) { return static_cast<size_t>(step) % size_t{Size}; }
@@ -80,6 +91,12 @@ class TopSeries {
 public:
     /// By name, a value for each of its series.
     using Sample = std::map<std::string, std::vector<float>>;
+    struct Entry {
+        std::vector<TimeSeries> series;
+        float peak = 0;
+        WallTime seen_at;
+    };
+    using Entries = std::map<std::string, Entry>;
 
     /// `absent`: the value of a name that a sample lacks.
     TopSeries(size_t max_names, Summary summary, float absent)
@@ -91,20 +108,17 @@ public:
     [[nodiscard]] const std::vector<TimeSeries>* find(const std::string& name) const;
     /// The highest peak first.
     [[nodiscard]] std::vector<std::string> names() const;
+    [[nodiscard]] const Entries& entries() const { return entries_; }
+    /// They are at most `max_names`, and have as many series as a sample has values.
+    void restore(Entries entries) { entries_ = std::move(entries); }
 
 private:
-    struct Entry {
-        std::vector<TimeSeries> series;
-        float peak = 0;
-        WallTime seen_at;
-    };
-
     void admit(const Sample& sample);
 
     const size_t max_names_;
     const Summary summary_;
     const float absent_;
-    std::map<std::string, Entry> entries_;
+    Entries entries_;
 };
 
 }  // namespace ottla::console::history

@@ -5,7 +5,9 @@
 #include <cmath>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "client/client_list.h"
 #include "features/console/history/time_series.h"
 #include "features/observability/due_times.h"
 #include "server/client_activity.h"
@@ -77,7 +79,8 @@ TEST(ClientActivity, ABusyClientOutlasts100000OthersAndItsRateFades) {
     }
     const ClientActivity::Client* busy = nullptr;
     for (size_t i = 0; i < ClientActivity::kMaxClients; ++i) {
-        if (activity->client(i)->client_id == "busy") busy = activity->client(i);
+        const ClientActivity::Client* const listed = activity->client(i);
+        if (listed != nullptr && listed->client_id == "busy") busy = listed;
     }
     ASSERT_NE(busy, nullptr);
     EXPECT_EQ(busy->counts.total(ClientActivity::kRequests), 1000U);
@@ -85,6 +88,41 @@ TEST(ClientActivity, ABusyClientOutlasts100000OthersAndItsRateFades) {
     EXPECT_EQ(busy->counts.per_second(ClientActivity::kProduced, now + milliseconds(20'000)), 0);
     EXPECT_TRUE(activity->has_evicted(now));
     EXPECT_FALSE(activity->has_evicted(now + ClientActivity::kRetention));
+}
+
+TEST(ClientActivity, ShortLivedIdsAreListedTogetherAndLastingOnesApart) {
+    using server::ClientActivity;
+    const auto activity = std::make_unique<ClientActivity>();
+    Instant now;
+    for (int i = 0; i < 30'000; ++i) {
+        now = now + milliseconds(1);
+        (void)activity->count_request(1, {.client_id = std::to_string(i)}, now);
+        (void)activity->count_request(3, {.client_id = std::to_string(i % 100)}, now);
+    }
+    std::vector<const ClientActivity::Client*> sources;
+    size_t clients = 0;
+    for (size_t i = 0; i < ClientActivity::kMaxClients + ClientActivity::kMaxSources; ++i) {
+        const ClientActivity::Client* const listed = activity->client(i);
+        if (listed != nullptr && listed->short_lived_ids > 0) sources.push_back(listed);
+        if (listed != nullptr && listed->short_lived_ids == 0) ++clients;
+    }
+    EXPECT_EQ(clients, 100U);
+    ASSERT_EQ(sources.size(), 1U);
+    EXPECT_EQ(sources[0]->short_lived_ids, 30'000U);
+    EXPECT_NEAR(sources[0]->counts.per_second(ClientActivity::kRequests, now), 1000, 10);
+}
+
+TEST(ClientList, RanksByWorkAlsoWithABrokerThatSendsOnlyRates) {
+    protocol::DescribeClusterResponse old;
+    old.ottla_clients = {{.client_id = "producer", .produce_rate = 1e6, .request_rate = 20},
+                         {.client_id = "looper", .request_rate = 5000}};
+    protocol::DescribeClusterResponse current;
+    client::put_clients({{{.client_id = "large-metadata", .request_rate = 5}, 30, 0, ""}}, current);
+    std::vector<client::ListedClient> rows = client::take_clients(old);
+    rows.push_back(client::take_clients(current).at(0));
+    std::vector<std::string> ranked;
+    for (const auto& row : client::merge_clients(rows)) ranked.push_back(row.client_id);
+    EXPECT_EQ(ranked, (std::vector<std::string>{"large-metadata", "looper", "producer"}));
 }
 
 }  // namespace
