@@ -77,9 +77,7 @@ Error refusal_of_all(const Context& context, const ProduceRequest& request) {
     return {ErrorCode::none, {}};
 }
 
-Error topic_refusal(const Context& context,
-                    std::string_view name,
-                    const metadata::Topic* topic) {
+Error topic_refusal(const Context& context, std::string_view name, const metadata::Topic* topic) {
     if (topic != nullptr) name = topic->name;
     // Whether a topic exists is not told to who may not write to it.
     if (!name.empty() &&
