@@ -10,8 +10,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/json.h"
-#include "base/json_writer.h"
 #include "client/client_work.h"
 #include "ottla/sync.h"
 #include "ottla/workers.h"
@@ -69,6 +67,10 @@ Task<Result<protocol::DescribeClusterResponse>> request_clients(
 }  // namespace
 
 std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows) {
+    for (ListedClient& row : rows) {
+        if (row.cpu_percent > 0) continue;
+        row.cpu_percent = Work{row.request_rate, row.produce_rate, row.consume_rate}.cpu_percent();
+    }
     std::ranges::sort(rows, {}, identity_of);
     std::vector<ListedClient> merged;
     for (ListedClient& row : rows) {
@@ -82,34 +84,6 @@ std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows) {
         return std::tuple(-one.cpu_percent, one.idle_ms);
     });
     return merged;
-}
-
-void put_clients(std::vector<ListedClient> rows, protocol::DescribeClusterResponse& response) {
-    JsonWriter out;
-    out.open('[');
-    for (ListedClient& row : rows) {
-        out.open('[').number(row.cpu_percent).number(row.id_count).text(row.sample_id).close(']');
-        protocol::DescribeClusterResponse::OttlaClient& fields = row;
-        response.ottla_clients.push_back(std::move(fields));
-    }
-    response.console_result.is_present = true;
-    response.console_result.body = Buffer::copy_of(out.close(']').written());
-}
-
-std::vector<ListedClient> take_clients(protocol::DescribeClusterResponse& response) {
-    const Json details = Json::parse(response.console_result.body.text()).value_or(Json());
-    std::vector<ListedClient> rows;
-    for (auto& fields : response.ottla_clients) {
-        const size_t at = rows.size();
-        ListedClient& row = rows.emplace_back(ListedClient{std::move(fields), 0, 0, {}});
-        row.cpu_percent = Work{row.request_rate, row.produce_rate, row.consume_rate}.cpu_percent();
-        if (at >= details.items().size() || details.items()[at].items().size() < 3) continue;
-        const auto& members = details.items()[at].items();
-        if (members[0].kind() == Json::Kind::number) row.cpu_percent = members[0].as_double();
-        row.id_count = std::clamp<int64_t>(members[1].as_integer().value_or(0), 0, INT32_MAX);
-        row.sample_id = members[2].value();
-    }
-    return rows;
 }
 
 Task<Result<ClientList>> list_clients(Client& client,
@@ -148,7 +122,7 @@ Task<Result<ClientList>> list_clients(Client& client,
                     "without Describe on the cluster, only the clients of your own principal are "
                     "listed");
             has_more = has_more || responses[i]->ottla_client_count > limit;
-            std::ranges::move(take_clients(*responses[i]), std::back_inserter(rows));
+            std::ranges::move(responses[i]->ottla_clients, std::back_inserter(rows));
         }
         rows = merge_clients(std::move(rows));
         if (has_more || std::ssize(rows) > limit)

@@ -100,7 +100,7 @@ class Clients(unittest.TestCase):
         self.assertGreater(rows[2]["cpu_percent"], 10 * rows[3]["cpu_percent"])
         listed = Console(node.admin).call("Clients")
         self.assertEqual(listed["cluster"]["ottlaClients"][0]["clientId"], "(changing ids)")
-        self.assertEqual(listed["work"][0][1], 400)
+        self.assertEqual(listed["cluster"]["ottlaClients"][0]["idCount"], 400)
 
     def test_a_normal_group_join_is_no_failure(self):
         node = self.enterContext(Node(*SMALL))

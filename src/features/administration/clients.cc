@@ -44,14 +44,12 @@ void set_bytes(ListedClient& row, const Counts& counts, Instant now) {
 }
 
 ListedClient row_of(const ClientActivity::Client& client, Instant now) {
-    ListedClient row{{.principal = client.principal,
-                      .client_id = client.client_id,
-                      .is_cut = client.is_cut,
-                      .host = client.host,
-                      .software = client.software},
-                     0,
-                     static_cast<int64_t>(client.short_lived_ids),
-                     {}};
+    ListedClient row{.principal = client.principal,
+                     .client_id = client.client_id,
+                     .is_cut = client.is_cut,
+                     .host = client.host,
+                     .software = client.software,
+                     .id_count = static_cast<int64_t>(client.short_lived_ids)};
     if (row.id_count > 0) row.sample_id = std::exchange(row.client_id, client::kChangingIds);
     set_bytes(row, client.counts, now);
     row.request_rate = client.counts.per_second(ClientActivity::kRequests, now);
@@ -143,7 +141,7 @@ Task<Result<protocol::DescribeClusterResponse>> describe_clients(Context context
         shards[shard] = co_await context.on(ShardIndex{shard}, context.frontend(), list);
     auto merge = [&] {
         protocol::DescribeClusterResponse response;
-        std::vector<ListedClient> rows;
+        std::vector<ListedClient>& rows = response.ottla_clients;
         for (ShardClients& shard : shards) {
             std::ranges::move(shard.rows, std::back_inserter(rows));
             if (shard.has_evicted) response.ottla_has_evicted_clients = true;
@@ -153,7 +151,6 @@ Task<Result<protocol::DescribeClusterResponse>> describe_clients(Context context
         response.ottla_has_hidden_clients = !query.sees_all;
         rows.resize(static_cast<size_t>(
             std::min({response.ottla_client_count, limit, client::kMaxListedClients})));
-        client::put_clients(std::move(rows), response);
         return response;
     };
     protocol::DescribeClusterResponse response = co_await run_on_worker(context.runtime(), merge);

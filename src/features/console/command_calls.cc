@@ -75,16 +75,13 @@ JsonTask call_clients(Calls& calls, Caller& caller, const Json& params) {
                                         kMaxClients, user.deadline());
     CO_TRY(client::ClientList list, co_await user.finish(std::move(listing)));
     auto write = [&list] {
-        protocol::DescribeClusterResponse all;
-        client::put_clients(std::move(list.clients), all);
+        const protocol::DescribeClusterResponse all{.ottla_clients = std::move(list.clients)};
         return JsonWriter()
             .open('{')
             .key("gaps")
             .list(list.gaps)
             .key("cluster")
             .raw(protocol::to_json(0, all))
-            .key("work")
-            .raw(all.console_result.body.text())
             .close('}')
             .take();
     };

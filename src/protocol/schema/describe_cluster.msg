@@ -80,3 +80,6 @@ response
       name     string
       produces bool
       consumes bool
+    cpu_percent    float64 tag 0  # of one core, estimated; 0.4.0 does not send it
+    id_count       int64   tag 1  # unless 0, the row stands for so many short-lived client ids
+    sample_id      string  tag 2  # one of those

@@ -143,7 +143,7 @@ export function clientTable(page, topic) {
       ({ host, software }) => [h("div", "mono nowrap", host), h("div", "muted help", software)],
     ),
     { title: "Topics", kind: "wide name", cell: topicLinks },
-    numbers("CPU", ({ cpuPercent }) => cpuPercent, cpu),
+    numbers("CPU", ({ cpuPercent }) => cpuPercent ?? 0, cpu),
     byteColumn("Produced", "produceRate", "producedBytes"),
     byteColumn("Consumed", "consumeRate", "consumedBytes"),
     numbers("Requests", ({ requestRate }) => requestRate, recordRate, "wide"),
@@ -173,15 +173,8 @@ export function clientTable(page, topic) {
   });
   const notes = h("div", "stack");
   page.poll(async () => {
-    const { gaps, cluster, work } = await call("Clients", { topic });
-    /** @type {Message[]} */
-    const clients = cluster.ottlaClients ?? [];
-    table.update(
-      clients.map((client, at) => {
-        const [cpuPercent, idCount, sampleId] = work[at];
-        return { ...client, cpuPercent, idCount, sampleId };
-      }),
-    );
+    const { gaps, cluster } = await call("Clients", { topic });
+    table.update(cluster.ottlaClients ?? []);
     show(
       notes,
       gaps.length > 0 &&

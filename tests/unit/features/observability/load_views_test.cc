@@ -113,13 +113,10 @@ TEST(ClientActivity, ShortLivedIdsAreListedTogetherAndLastingOnesApart) {
 }
 
 TEST(ClientList, RanksByWorkAlsoWithABrokerThatSendsOnlyRates) {
-    protocol::DescribeClusterResponse old;
-    old.ottla_clients = {{.client_id = "producer", .produce_rate = 1e6, .request_rate = 20},
-                         {.client_id = "looper", .request_rate = 5000}};
-    protocol::DescribeClusterResponse current;
-    client::put_clients({{{.client_id = "large-metadata", .request_rate = 5}, 30, 0, ""}}, current);
-    std::vector<client::ListedClient> rows = client::take_clients(old);
-    rows.push_back(client::take_clients(current).at(0));
+    const std::vector<client::ListedClient> rows{
+        {.client_id = "producer", .produce_rate = 1e6, .request_rate = 20},
+        {.client_id = "looper", .request_rate = 5000},
+        {.client_id = "large-metadata", .request_rate = 5, .cpu_percent = 30}};
     std::vector<std::string> ranked;
     for (const auto& row : client::merge_clients(rows)) ranked.push_back(row.client_id);
     EXPECT_EQ(ranked, (std::vector<std::string>{"large-metadata", "looper", "producer"}));
