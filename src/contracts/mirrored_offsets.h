@@ -2,7 +2,7 @@
 // MirroredOffsets: stores the offsets that a mirror has read at its source. Implemented by
 // features/groups.
 //
-// Invariant: they replace no client's commit, skip topics that members read, and move a share group
+// Invariant: they replace no client's commit since the adoption, skip topics that members read, and move a share group
 // only forward.
 #pragma once
 
@@ -25,6 +25,8 @@ struct MirroredGroup {
     std::string id;
     bool is_share = false;
     std::vector<MirroredOffset> offsets{};
+    /// The source has no others in this mirror's topics, so commits from before a topic's adoption are deleted.
+    bool is_complete = false;
 };
 
 class MirroredOffsets {

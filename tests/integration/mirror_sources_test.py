@@ -174,12 +174,13 @@ class Registries(Sources):
 
     def test_a_schema_that_cannot_be_held_is_a_loss_and_keeps_no_other_out(self):
         self.registry.needed = {}
-        self.registry.more = [{"subject": "x", "version": 1, "id": 2, "schemaType": "XML", "schema": "<a/>"}]
+        self.registry.more = [{"subject": "x", "version": 1, "id": 8, "schemaType": "XML", "schema": "<a/>"}]
         create(self.copy, self.source, f"--source-config {self.file(self.url)}")
         wait_until(lambda: self.copy.registry("GET /mode/s") == {"mode": "READONLY"})
         wait_until(lambda: "cannot hold 1 version(s)" in notes(self.copy))
         self.assertIn("--accept-loss", failure(self.copy, "mirror promote m t --execute --timeout-ms 8000"))
         do(self.copy, "mirror promote m t --execute --accept-loss")
+        self.assertGreater(self.copy.registry.register("new", avro("new")), 8, "records name the id 8")
 
     def test_a_cluster_without_a_registry_takes_the_same_file(self):
         plain = self.enterContext(Node())

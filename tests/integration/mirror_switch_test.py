@@ -101,6 +101,22 @@ class Records(TwoSites):
         do(self.east, self.way_back("--accept-loss"))
         wait_until(lambda: setting(self.east, "t", "retention.bytes") == "1000000")
 
+    def test_earlier_compaction_is_a_shorter_retention(self):
+        do(self.east, "config alter topic t --set cleanup.policy=compact --set min.compaction.lag.ms=9000000")
+        self.mirror()
+        self.fail_over()
+        do(self.west, "config alter topic t --set min.compaction.lag.ms=0")
+        self.assertIn("exclude=min.compaction.lag.ms", failure(self.east, self.way_back()))
+
+    def test_an_exclusion_that_keeps_records_is_not_dropped_by_mistake(self):
+        self.mirror("--set topic.properties.exclude=retention.ms")
+        do(self.west, "config alter topic t --set retention.ms=-1")
+        line = "mirror alter m --set topic.properties.exclude=max.message.bytes"
+        self.assertIn("topic.properties.exclude=max.message.bytes,retention.ms", failure(self.west, line))
+        self.assertEqual(setting(self.west, "t", "retention.ms"), "-1")
+        do(self.west, f"{line} --accept-loss")
+        wait_until(lambda: setting(self.west, "t", "retention.ms") == "604800000")
+
     def test_an_adopted_topic_follows_only_later_deletions(self):
         self.mirror()
         self.fail_over()
@@ -225,7 +241,22 @@ class Offsets(TwoSites):
             self.assertRegex(preview, finding)
         self.assertRegex(preview, r"offsets are unknown since \d{4}-")
         self.west.restart("kill")
-        self.assertIn("offsets are unknown since before", said(self.west, "mirror failover m --all-topics --execute"))
+        self.assertEqual(group_states(self.west), {"app": "ahead", "tested": "moved"})
+        done = said(self.west, "mirror failover m --all-topics --execute")
+        self.assertRegex(done, "(?s)app. is ahead.*tested. has members.*offsets are unknown since before")
+
+    def test_a_group_whose_input_is_promoted_is_ahead_until_its_output_has_arrived(self):
+        commit(self.east, "idle", "unrelated", 0)
+        wait_until(lambda: group_states(self.west).get("idle") == "mirrored")
+        do(self.west, "mirror pause m output")
+        do(self.east, "produce output", "x\n")
+        commit(self.east, "app", "t", 3)
+        self.assertRegex(said(self.west, "mirror promote m t --execute"), "app. is ahead")
+        self.assertEqual(findings(self.west)["group_ahead"], ["app"])
+        self.west.restart("kill")
+        self.assertRegex(said(self.west, "mirror failover m --all-topics"), "app. is ahead")
+        do(self.west, "mirror resume m output")
+        wait_until(lambda: "group_ahead" not in findings(self.west))
 
     def test_every_broker_has_the_findings_of_a_failover(self):
         cluster = self.enterContext(LocalCluster())
@@ -323,8 +354,9 @@ class LivingWithIt(TwoSites):
         do(self.west, "mirror promote m --all-topics --execute")
 
     def test_the_drill_of_the_manual(self):
-        do(self.east, "topic create orders")
-        do(self.east, "produce orders", "1\n")
+        for topic in ("orders", "unread"):
+            do(self.east, f"topic create {topic}")
+            do(self.east, f"produce {topic}", "1\n")
         commit(self.east, "g", "t", 1)
         do(self.west, f"mirror create east --source {self.east.address} --set sync.interval.ms=200")
         wait_until(lambda: group_states(self.west, "east") == {"g": "mirrored"})
@@ -332,6 +364,7 @@ class LivingWithIt(TwoSites):
         steps.run(1)
         do(self.west, "produce orders", "test\n")
         commit(self.west, "g", "t", 3)
+        commit(self.west, "g", "unread", 1)
         do(self.east, "produce t", "d\n")
         self.assertIn("--adopt", failure(self.west, "mirror resume east --all-topics"))
         self.assertIn("source lacks: orders", failure(self.west, "mirror alter east --adopt"))

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The group coordinator's side of contracts/mirrored_offsets.h.
+#include <set>
+
 #include "config/internal_topic_names.h"
 #include "coordinator/java_string.h"
 #include "features/groups/group_coordinators.h"
@@ -54,6 +56,40 @@ Task<Result<bool>> advance_share_group(ShareStateDriver& driver,
     co_return has_moved;
 }
 
+WallTime adoption_time(const metadata::MetadataImage& image, const metadata::Topic& topic) {
+    const metadata::MirrorEntry mirror(image, metadata::MirroredTopic(image, topic.name).mirror);
+    return WallTime{
+        metadata::number_in(mirror.of(topic.id), metadata::mirror_key::kAdoptedAt).value_or(0)};
+}
+
+/// Adds the offset -1 where a client has committed before the adoption, as in a drill, and the source has no offset.
+void add_stale_commits(const metadata::MetadataImage& image,
+                       const coordinator::GroupOffsets& offsets,
+                       protocol::OffsetCommitRequest& request,
+                       std::vector<WallTime>& adopted_at) {
+    const auto* const stored = offsets.of(request.group_id);
+    if (stored == nullptr || request.topics.empty()) return;
+    const std::string mirror(metadata::MirroredTopic(image, request.topics.front().name).mirror);
+    std::set<std::pair<Uuid, int32_t>> at_source;
+    for (const auto& topic : request.topics) {
+        for (const auto& one : topic.partitions)
+            at_source.emplace(topic.topic_id, one.partition_index);
+    }
+    for (const auto& [name, partitions] : *stored) {
+        const metadata::TopicPtr topic = image.topic(name);
+        const metadata::MirroredTopic mirrored(image, name);
+        if (!topic || !mirrored.is_read_only() || mirrored.mirror != mirror) continue;
+        const WallTime since = adoption_time(image, *topic);
+        for (const auto& [index, old] : partitions) {
+            if (old.is_mirrored || old.committed_at >= since ||
+                at_source.contains({topic->id, index}))
+                continue;
+            request.topics.push_back({topic->name, topic->id, {{index, -1, -1, ""}}});
+            adopted_at.push_back(since);
+        }
+    }
+}
+
 }  // namespace
 
 Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group) {
@@ -77,18 +113,18 @@ Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group
             const metadata::TopicPtr topic = mirrored_topic(*image, one.partition);
             if (!topic) continue;
             request.topics.push_back({topic->name, topic->id, {}});
-            const metadata::MirrorEntry mirror(*image,
-                                               metadata::MirroredTopic(*image, topic->name).mirror);
-            adopted_at.emplace_back(
-                metadata::number_in(mirror.of(topic->id), metadata::mirror_key::kAdoptedAt)
-                    .value_or(0));
+            adopted_at.push_back(adoption_time(*image, *topic));
         }
         request.topics.back().partitions.push_back(
             {one.partition.index.value(), one.offset.value(), -1, one.metadata});
     }
-    auto decide = [request, adopted_at](coordinator::Groups& groups, coordinator::Ticket ticket,
-                                        coordinator::Turn step) {
-        groups.commit_mirrored(ticket, request, adopted_at, step);
+    auto decide = [request, adopted_at, image, is_complete = group.is_complete](
+                      coordinator::Groups& groups, coordinator::Ticket ticket,
+                      coordinator::Turn step) {
+        protocol::OffsetCommitRequest all = request;
+        std::vector<WallTime> times = adopted_at;
+        if (is_complete) add_stale_commits(*image, groups.offsets(), all, times);
+        groups.commit_mirrored(ticket, all, times, step);
     };
     CO_TRY(const ErrorCode code,
            co_await ask<ErrorCode>(key, coordinator::Ticket{router().next_ticket()},

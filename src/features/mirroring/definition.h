@@ -31,6 +31,7 @@ inline constexpr const char* kKeptBelow = "kept.below";
 /// In a topic's entry: `failover` has promoted it.
 inline constexpr const char* kFailedOver = "failed.over";
 /// In a topic's entry, followed by the id of a group that has had offsets in it at the source.
+/// The value is a GroupMark.
 inline constexpr std::string_view kGroupKeyPrefix = "group.";
 /// In a definition: the ids of the local topics that `create` has reported as conflicts, or "*" for many.
 inline constexpr const char* kConflicts = "conflicts";

@@ -8,6 +8,7 @@
 #include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "coordinator/java_string.h"
+#include "metadata/extensions.h"
 #include "shard/controller_client.h"
 #include "shard/topic_creator.h"
 #include "web/forwarded_calls.h"
@@ -100,9 +101,10 @@ Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordi
     request.metadata_end = image().end;
     request.sequence = ++sequence_;
     const size_t count = request.groups.size();
-    CO_TRY(const Buffer response,
-           co_await call(commits_, coordinator, kCommitCall,
-                         encode_message(std::move(request), now()), std::chrono::seconds(15)));
+    const bool is_upgraded = metadata::first_node_below(image(), kCompleteGroupsLevel) == kNoBroker;
+    Buffer params = encode_message(std::move(request), now(), is_upgraded ? 1 : 0);
+    CO_TRY(const Buffer response, co_await call(commits_, coordinator, kCommitCall,
+                                                std::move(params), std::chrono::seconds(15)));
     CO_TRY(auto results, decode_message<std::vector<CommitResult>>(response, now()));
     if (results.size() != count)
         co_return fail(ErrorCode::malformed,

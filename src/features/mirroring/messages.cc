@@ -8,13 +8,16 @@
 namespace ottla::mirroring {
 namespace {
 
-constexpr int8_t kMessageVersion = 0;
+constexpr int8_t kMaxMessageVersion = 1;
 constexpr auto kCompact = protocol::Lengths::compact;
 
 void fields(auto& io, PartitionKey& m) { io(m.topic_id, m.index); }
 void fields(auto& io, SurveyRequest& m) { io(m.mirror, m.metadata_end); }
 void fields(auto& io, broker::MirroredOffset& m) { io(m.partition, m.offset, m.metadata); }
-void fields(auto& io, broker::MirroredGroup& m) { io(m.id, m.is_share, m.offsets); }
+void fields(auto& io, broker::MirroredGroup& m) {
+    io(m.id, m.is_share, m.offsets);
+    if (io.version >= 1) io(m.is_complete);
+}
 void fields(auto& io, CommitRequest& m) { io(m.mirror, m.metadata_end, m.sequence, m.groups); }
 void fields(auto& io, CommitResult& m) { io(m.has_moved, m.error); }
 void fields(auto& io, PartitionStatus& m) {
@@ -43,6 +46,7 @@ struct FieldWriter {
 
     protocol::Writer& out;
     Instant now;
+    int8_t version;
 };
 
 struct FieldReader {
@@ -68,32 +72,34 @@ struct FieldReader {
 
     protocol::Reader& in;
     Instant now;
+    int8_t version;
 };
 
 }  // namespace
 
 template <class Message>
-Buffer encode_message(Message message, Instant now) {
+Buffer encode_message(Message message, Instant now, int8_t version) {
     protocol::Writer out;
-    out.int8(kMessageVersion);
-    FieldWriter{out, now}(message);
+    out.int8(version);
+    FieldWriter{out, now, version}(message);
     return out.finish().flatten();
 }
 
 template <class Message>
 Result<Message> decode_message(const Buffer& bytes, Instant now) {
     protocol::Reader in(bytes);
-    if (in.int8() != kMessageVersion) in.fail("unknown version");
+    const int8_t version = in.int8();
+    if (version < 0 || version > kMaxMessageVersion) in.fail("unknown version");
     Message message;
-    FieldReader{in, now}(message);
+    FieldReader{in, now, version}(message);
     TRY_STATUS(in.finished());
     return message;
 }
 
-template Buffer encode_message(SurveyRequest, Instant);
-template Buffer encode_message(std::vector<PartitionStatus>, Instant);
-template Buffer encode_message(CommitRequest, Instant);
-template Buffer encode_message(std::vector<CommitResult>, Instant);
+template Buffer encode_message(SurveyRequest, Instant, int8_t);
+template Buffer encode_message(std::vector<PartitionStatus>, Instant, int8_t);
+template Buffer encode_message(CommitRequest, Instant, int8_t);
+template Buffer encode_message(std::vector<CommitResult>, Instant, int8_t);
 template Result<SurveyRequest> decode_message(const Buffer&, Instant);
 template Result<std::vector<PartitionStatus>> decode_message(const Buffer&, Instant);
 template Result<CommitRequest> decode_message(const Buffer&, Instant);

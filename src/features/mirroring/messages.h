@@ -80,8 +80,11 @@ struct CommitResult {
     std::string error;
 };
 
+/// Of ottla.version: the node reads messages of version 1, which adds MirroredGroup::is_complete.
+inline constexpr int16_t kCompleteGroupsLevel = 4;
+
 template <class Message>
-Buffer encode_message(Message message, Instant now);
+Buffer encode_message(Message message, Instant now, int8_t version = 0);
 /// `now` is not later than the time of the encoding.
 template <class Message>
 Result<Message> decode_message(const Buffer& bytes, Instant now);

@@ -196,6 +196,10 @@ void Groups::commit_mirrored(Ticket ticket,
                 code = ErrorCode::non_empty_group;
                 continue;
             }
+            if (one.committed_offset < 0) {
+                write.records.push_back(offset_tombstone(group, topic.name, one.partition_index));
+                continue;
+            }
             // The source's leader epochs mean nothing here.
             const CommittedOffset offset{.offset = one.committed_offset,
                                          .is_mirrored = true,

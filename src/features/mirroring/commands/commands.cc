@@ -66,8 +66,11 @@ void show_as_promoted(MirrorView& before, const MirrorView& after) {
 }
 
 /// The options that give another mirror the same settings; empty if all are defaults.
-std::string options_of(const Definition& mirror) {
+std::string options_of(const Definition& mirror, const MirrorView& view) {
     std::string options;
+    // A failover has unset it.
+    if (mirror.text("acls.enable") != "true" && std::ranges::any_of(view.acls, &LocalAcl::is_copy))
+        options = " --set 'acls.enable=true'";
     for (const MirrorSetting& setting : kMirrorSettings) {
         if (mirror.text(setting.name) != setting.default_value)
             options += fmt::format(" --set '{}={}'", setting.name, mirror.text(setting.name));
@@ -242,7 +245,7 @@ Task<Status> Commands::remove(const Definition& mirror, Report& report) {
     }
     const Assessment found = co_await assess_now(mirror, Purpose::describe);
     report.add_findings(found.findings);
-    if (const std::string options = options_of(mirror); !options.empty())
+    if (const std::string options = options_of(mirror, found.view); !options.empty())
         report.note("a new mirror does not inherit the settings of this one, which were" + options);
     CO_TRY_STATUS(co_await destination_.change(mirror, Operation::remove, Items()));
     (void)co_await destination_.survey(mirror.name);

@@ -66,7 +66,7 @@ Task<Status> Setup::run(Background& background) {
         report_.add_findings(plan.findings);
         report_topics(false);
         report_.set_obstacle(
-            "nothing was changed, because the adopted topics would lose records: follow the advice "
+            "nothing was changed, because local topics would lose records: follow the advice "
             "above, or add --accept-loss");
         co_return Status();
     }
@@ -83,7 +83,9 @@ Task<Status> Setup::run(Background& background) {
 Task<Assessment> Setup::assess_plan() {
     Observation seen{.purpose = Purpose::set_up, .sync = check_.state(), .adopts = command_.adopts};
     Survey local;
-    if (!adopted_.empty()) local = co_await destination_.survey(kAllPartitions);
+    std::vector<NewTopic> existing = adopted_;
+    existing.insert(existing.end(), following_.begin(), following_.end());
+    if (!existing.empty()) local = co_await destination_.survey(kAllPartitions);
     const MetadataImage& image = destination_.image();
     const Settings& brokers = destination_.services().metadata.settings();
     std::vector<PlannedTopic> planned;
@@ -96,7 +98,7 @@ Task<Assessment> Setup::assess_plan() {
              check_.cluster().find(one.item.name)->replicas, false, ours, ours,
              Retention::of(brokers, overridden(one.item.values, one.retention))});
     }
-    for (const NewTopic& one : adopted_) {
+    for (const NewTopic& one : existing) {
         const metadata::TopicPtr topic = image.topic(one.item.name);
         if (!topic) continue;
         const auto may_have_records = [&](const auto& partition) {
@@ -191,7 +193,7 @@ Task<Status> Setup::end_at_deadline(Background& background) {
 
 Task<Status> Setup::check_in_time() {
     Status status;
-    if (needs_source(command_)) status = co_await check_source();
+    if (needs_source(command_) || follows_more()) status = co_await check_source();
     checked_.notify_all();
     co_return status;
 }
@@ -200,7 +202,9 @@ Task<Status> Setup::check_source() {
     CO_TRY_STATUS(co_await check_.run());
     fresh_ = check_.take_new_topics();
     if (command_.adopts) CO_TRY_STATUS(co_await choose_adopted());
-    CO_TRY_STATUS(co_await read_adopted_settings());
+    CO_TRY_STATUS(co_await read_settings(adopted_));
+    if (follows_more()) choose_following();
+    CO_TRY_STATUS(co_await read_settings(following_));
     if (command_.verb == "create")
         report_.note(
             fmt::format("not copied: {}users and passwords, quotas, the settings of brokers and "
@@ -232,16 +236,34 @@ Task<Status> Setup::choose_adopted() {
     co_return Status();
 }
 
+bool Setup::follows_more() const {
+    const ConfigValues& before = MirrorEntry(destination_.image(), mirror_.name).definition();
+    return !command_.accepts_loss &&
+           std::ranges::any_of(kRetentionSettings, [&](std::string_view name) {
+               return metadata::is_copied_setting(mirror_.values, name) &&
+                      !metadata::is_copied_setting(before, name);
+           });
+}
+
+void Setup::choose_following() {
+    const MetadataImage& image = destination_.image();
+    for (const metadata::TopicPtr& topic : MirrorEntry(image, mirror_.name).topics()) {
+        if (MirroredTopic(image, topic->name).is_read_only() &&
+            check_.cluster().find(topic->name) != nullptr)
+            following_.push_back({{topic->name}, {}});
+    }
+}
+
 /// It refuses a circle, in which both sides would be read-only.
-Task<Status> Setup::read_adopted_settings() {
+Task<Status> Setup::read_settings(std::span<NewTopic> topics) {
     constexpr size_t kTopicsPerRequest = 100;
-    for (size_t at = 0; at < adopted_.size(); at += kTopicsPerRequest) {
+    for (size_t at = 0; at < topics.size(); at += kTopicsPerRequest) {
         std::vector<std::string> names;
-        for (size_t i = at; i < std::min(at + kTopicsPerRequest, adopted_.size()); ++i)
-            names.push_back(adopted_[i].item.name);
+        for (size_t i = at; i < std::min(at + kTopicsPerRequest, topics.size()); ++i)
+            names.push_back(topics[i].item.name);
         CO_TRY(const auto configs, co_await check_.source().configs(names));
         const Settings& local = destination_.services().metadata.settings();
-        for (NewTopic& one : std::span(adopted_).subspan(at, names.size())) {
+        for (NewTopic& one : topics.subspan(at, names.size())) {
             const std::string& name = one.item.name;
             const Result<SourceConfig>& config = configs.at(name);
             if (!config)

@@ -27,7 +27,10 @@ private:
     Task<Status> end_at_deadline(Background& background);
     Task<Status> check_source();
     Task<Status> choose_adopted();
-    Task<Status> read_adopted_settings();
+    /// Whether `alter` makes a retention follow the source that has stayed local so far.
+    [[nodiscard]] bool follows_more() const;
+    void choose_following();
+    Task<Status> read_settings(std::span<NewTopic> topics);
     /// Before anything is changed.
     Task<Assessment> assess_plan();
     Task<Status> apply(Background& background, Assessment& plan);
@@ -45,7 +48,9 @@ private:
     SourceCheck check_;
     std::vector<NewTopic> fresh_;
     std::vector<NewTopic> adopted_;
-    /// The settings that an adopted topic is going to copy, by its name.
+    /// The mirror's topics, if it `follows_more`.
+    std::vector<NewTopic> following_;
+    /// The settings that each of those two is going to copy, by its name.
     std::map<std::string, ConfigValues> copied_settings_;
     Event checked_;
 };

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "base/iso_time.h"
 #include "base/printable.h"
@@ -27,13 +28,21 @@ class Finder {
 public:
     explicit Finder(const MirrorView& view) : view_(view), sync_(view.sync) {
         for (const TopicView& topic : view.topics) {
-            if (topic.state != MirrorState::promoted) copied_[topic.id] = &topic;
+            if (topic.state == MirrorState::promoted) continue;
+            copied_[topic.id] = &topic;
+            keeps_copies_ = keeps_copies_ || !is_for(Purpose::promote) || !topic.is_named;
         }
     }
 
     Findings run() {
         check_problems();
         for (const TopicView& topic : view_.topics) check_topic(topic);
+        for (std::string& name : split_list(view_.excluded_settings))
+            kept_settings_.insert(std::move(name));
+        for (const PlannedTopic& topic : view_.planned) {
+            for (std::string& name : shortened_settings(topic))
+                kept_settings_.insert(std::move(name));
+        }
         for (const PlannedTopic& topic : view_.planned) check_planned(topic);
         for (const auto& [id, group] : sync_.groups) check_group(id, group);
         for (const LocalAcl& acl : view_.acls) check_acl(acl);
@@ -257,15 +266,21 @@ private:
                           "", topic});
     }
 
-    void check_planned(const PlannedTopic& topic) {
-        check_replicas(topic.name, topic.replicas, topic.source_replicas);
-        check_retention(topic.name, topic.after, topic.at_source);
-        const std::vector<std::string> names = topic.before.shorter_in(topic.at_source);
+    /// The settings by which the topic would lose records.
+    [[nodiscard]] std::vector<std::string> shortened_settings(const PlannedTopic& topic) const {
         const bool follows =
             !topic.before.shorter_in(topic.after).empty() ||
             (view_.follows_log_start &&
              (topic.at_source.ms < topic.before.ms || topic.at_source.bytes < topic.before.bytes));
-        if (!topic.has_records_at_stake || names.empty() || !follows) return;
+        if (!topic.has_records_at_stake || !follows) return {};
+        return topic.before.shorter_in(topic.at_source);
+    }
+
+    void check_planned(const PlannedTopic& topic) {
+        check_replicas(topic.name, topic.replicas, topic.source_replicas);
+        check_retention(topic.name, topic.after, topic.at_source);
+        const std::vector<std::string> names = shortened_settings(topic);
+        if (names.empty()) return;
         // Nobody has chosen to keep the older values of its keys, and they are going to expire anyway.
         const bool is_harmless = topic.has_defaults && topic.before.ms != Retention::kUnlimited &&
                                  names == std::vector<std::string>{"cleanup.policy"};
@@ -276,7 +291,7 @@ private:
                          topic.name, fmt::join(names, " and ")),
              fmt::format("to keep them, add --set follow.log.start=false --set "
                          "topic.properties.exclude={}",
-                         fmt::join(names, ",")),
+                         fmt::join(kept_settings_, ",")),
              topic.name});
     }
 
@@ -298,28 +313,33 @@ private:
         };
         if (is_for(Purpose::promote) && std::ranges::any_of(group.unstable_topics, is_named))
             add(Severity::lag, "group_in_transaction", "has an open transaction at the source");
-        // Any group may write to the named topics, so it counts whichever topic it reads.
-        if (std::ranges::none_of(*group.at_source,
-                                 [&](const auto& one) { return copied(one.first) != nullptr; }))
-            return;
-        if (group.state == GroupStatus::State::moved)
+        const bool reads_copy = std::ranges::any_of(
+            *group.at_source, [&](const auto& one) { return copied(one.first) != nullptr; });
+        // Its output may be in any topic, also if its input has been promoted.
+        if (group.state == GroupStatus::State::ahead && keeps_copies_)
+            add(Severity::note, finding_kind::kGroupAhead,
+                "is ahead of the copied records, so after a failover it may skip input whose "
+                "output has not arrived",
+                "let all partitions of the mirror catch up, or reset the group after the failover");
+        // After a takeover, its offsets at the source are unknown until that responds.
+        if (group.state == GroupStatus::State::moved &&
+            (reads_copy || (group.at_source->empty() && !copied_.empty())))
             return add(Severity::note, finding_kind::kGroupMoved,
                        "has members or commits here, so not all its offsets are copied, and it "
                        "repeats or skips what lies between them and the source's",
-                       "if that was a test, stop it and run `ottla group delete` here");
+                       is_for(Purpose::fail_over)
+                           ? "if that was a test, reset its offsets before it starts"
+                           : "if that was a test, stop it and run `ottla group delete` here while "
+                             "the source is reachable");
+        // Any group may write to the named topics, so it counts whichever topic it reads.
+        if (!reads_copy) return;
         if (is_for(Purpose::promote)) {
             if (const std::string input = missing_input(group); !input.empty())
                 add(Severity::loss, "group_beyond_copy", input,
                     "wait for that copy, or put the group into groups.exclude");
-            return;
-        }
-        if (group.state == GroupStatus::State::ahead)
-            add(Severity::note, finding_kind::kGroupAhead,
-                "is ahead of the copied records, so after a failover it may skip input whose "
-                "output has not arrived",
-                "resume the paused and stopped partitions, or reset the group after the failover");
-        if (const std::string lag = offset_lag(group); !lag.empty())
+        } else if (const std::string lag = offset_lag(group); !lag.empty()) {
             add(Severity::lag, "group_behind", lag);
+        }
     }
 
     /// For a group that has stopped, and so may be the application that moves with the named topics.
@@ -340,8 +360,7 @@ private:
                 one.log_end < std::min(offset.value(), one.source_end))
                 return fmt::format(
                     "is at offset {} of {}-{}, whose copy is behind or not running, so if it "
-                    "writes to "
-                    "the promoted topics it repeats its output",
+                    "writes to the promoted topics it repeats its output",
                     offset.value(), topic->name, index);
         }
         return {};
@@ -460,6 +479,10 @@ private:
     const SyncState& sync_;
     /// The topics that are not promoted.
     std::map<Uuid, const TopicView*> copied_;
+    /// Some topic can lack records: a promotion leaves it mirrored, or the command is no promotion.
+    bool keeps_copies_ = false;
+    /// The value of topic.properties.exclude that keeps the records of all planned topics.
+    std::set<std::string> kept_settings_;
     Findings found_;
 };
 

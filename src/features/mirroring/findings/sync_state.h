@@ -29,6 +29,7 @@ struct Retention {
     int64_t bytes = kUnlimited;
     bool deletes = true;
     bool compacts = false;
+    int64_t compaction_lag_ms = 0;
 };
 
 /// Sorted by partition.
@@ -49,6 +50,18 @@ struct GroupStatus {
     /// The topics of which it has an offset in an open transaction. Only a promotion asks for them.
     std::vector<std::string> unstable_topics;
     std::string error;
+};
+
+/// That a group is ahead or has moved. The metadata keeps it, so that it outlasts a takeover by another broker
+/// and the promotion of the group's input.
+struct GroupMark {
+    /// `mirrored` for a text that names neither.
+    static GroupMark parse(std::string_view text);
+    /// Empty unless it is ahead or has moved.
+    [[nodiscard]] std::string text() const;
+
+    GroupStatus::State state = GroupStatus::State::mirrored;
+    bool is_share = false;
 };
 
 /// Why something is not being copied.

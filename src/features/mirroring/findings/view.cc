@@ -179,6 +179,20 @@ std::vector<LocalAcl> local_acls(const MetadataImage& image,
     return acls;
 }
 
+/// For the groups whose offsets this broker has not stored itself.
+void add_marked_groups(const MirrorEntry& entry, SyncState& sync) {
+    for (const metadata::TopicPtr& topic : entry.topics()) {
+        for (const auto& [name, value] : entry.of(topic->id)) {
+            if (value.empty() || !name.starts_with(kGroupKeyPrefix)) continue;
+            const GroupMark mark = GroupMark::parse(value);
+            GroupStatus& group = sync.groups[name.substr(kGroupKeyPrefix.size())];
+            if (group.state != GroupStatus::State::waiting) continue;
+            group.state = mark.state;
+            group.is_share = mark.is_share;
+        }
+    }
+}
+
 }  // namespace
 
 bool is_vendor_topic(std::string_view name) {
@@ -197,6 +211,7 @@ Retention Retention::of(const Settings& brokers, const ConfigValues& config) {
     };
     made.ms = limit(topic_setting::kRetentionMs);
     made.bytes = limit(topic_setting::kRetentionBytes);
+    made.compaction_lag_ms = topic_number(brokers, config, topic_setting::kMinCompactionLagMs);
     return made;
 }
 
@@ -205,9 +220,24 @@ std::vector<std::string> Retention::shorter_in(const Retention& other) const {
     const bool is_limited = other.ms < ms || other.bytes < bytes;
     if ((other.compacts && !compacts) || (is_limited && !deletes))
         names.emplace_back("cleanup.policy");
+    if (compacts && other.compacts && other.compaction_lag_ms < compaction_lag_ms)
+        names.emplace_back("min.compaction.lag.ms");
     if (deletes && other.bytes < bytes) names.emplace_back("retention.bytes");
     if (deletes && other.ms < ms) names.emplace_back("retention.ms");
     return names;
+}
+
+GroupMark GroupMark::parse(std::string_view text) {
+    GroupMark mark{.is_share = text.ends_with(",share")};
+    if (text.starts_with("ahead")) mark.state = GroupStatus::State::ahead;
+    if (text.starts_with("moved")) mark.state = GroupStatus::State::moved;
+    return mark;
+}
+
+std::string GroupMark::text() const {
+    if (state != GroupStatus::State::ahead && state != GroupStatus::State::moved) return {};
+    return fmt::format("{}{}", state == GroupStatus::State::ahead ? "ahead" : "moved",
+                       is_share ? ",share" : "");
 }
 
 std::string PartitionView::reason() const {
@@ -228,6 +258,7 @@ MirrorView view_of(const MetadataImage& image,
                     .copies_groups = mirror.groups.include.has_value(),
                     .copies_acls = mirror.text("acls.enable") == "true" && !is_finished,
                     .follows_log_start = mirror.follows_log_start,
+                    .excluded_settings = mirror.text("topic.properties.exclude"),
                     .imports_schemas = !mirror.text(key::kRegistryUrl).empty(),
                     .has_registry = metadata::has_schema_registry(image),
                     .now = seen.now,
@@ -239,6 +270,7 @@ MirrorView view_of(const MetadataImage& image,
         std::ranges::any_of(view.acls, &LocalAcl::is_copy) ||
         std::ranges::count(view.topics, MirrorState::promoted, &TopicView::state) > 0;
     view.sync = std::move(seen.sync);
+    if (!is_finished) add_marked_groups(MirrorEntry(image, mirror.name), view.sync);
     return view;
 }
 

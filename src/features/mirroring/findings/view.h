@@ -59,12 +59,12 @@ struct TopicView {
     std::vector<PartitionView> partitions{};
 };
 
-/// A topic that `create` or `alter` is about to create or adopt.
+/// A topic that `create` or `alter` is about to create or adopt, or whose retention is going to follow the source.
 struct PlannedTopic {
     std::string name;
     size_t replicas = 0;
     size_t source_replicas = 0;
-    /// It is adopted, is not protected, and may have records.
+    /// It exists here, is not protected, and may have records.
     bool has_records_at_stake = false;
     /// Before the command, afterwards, and at the source.
     Retention before{};
@@ -101,6 +101,8 @@ struct MirrorView {
     /// The mirror has run before, so an ACL that is no copy was made for this cluster.
     bool knows_own_acls = false;
     bool follows_log_start = true;
+    /// Its topic.properties.exclude.
+    std::string excluded_settings{};
     /// It has schema.registry.url.
     bool imports_schemas = false;
     /// Of this cluster.

@@ -14,6 +14,18 @@
 namespace ottla::mirroring {
 namespace {
 
+constexpr size_t kMaxChanges = 1000;
+constexpr size_t kMaxIdBytes = 1000;
+
+Items named_items(std::map<Uuid, MirrorChange::Item> changes) {
+    Items items;
+    for (auto& [topic, item] : changes) {
+        item.name = to_string(topic);
+        items.push_back(std::move(item));
+    }
+    return items;
+}
+
 std::shared_ptr<const GroupPositions> positions_of(const broker::MirroredGroup& group) {
     GroupPositions positions;
     positions.reserve(group.offsets.size());
@@ -25,13 +37,13 @@ std::shared_ptr<const GroupPositions> positions_of(const broker::MirroredGroup& 
 
 }  // namespace
 
-std::multimap<std::string, Uuid> GroupSync::stored_names() const {
+std::multimap<std::string, GroupSync::StoredName> GroupSync::stored_names() const {
     const MirrorEntry entry(destination_.image(), mirror_.name);
-    std::multimap<std::string, Uuid> names;
+    std::multimap<std::string, StoredName> names;
     for (const metadata::TopicPtr& topic : entry.topics()) {
         for (const auto& [name, value] : entry.of(topic->id)) {
             if (name.starts_with(kGroupKeyPrefix))
-                names.emplace(name.substr(kGroupKeyPrefix.size()), topic->id);
+                names.emplace(name.substr(kGroupKeyPrefix.size()), StoredName{topic->id, value});
         }
     }
     return names;
@@ -39,7 +51,7 @@ std::multimap<std::string, Uuid> GroupSync::stored_names() const {
 
 std::set<std::string> GroupSync::known() const {
     std::set<std::string> names = mirror_.plain_names("groups.include", mirror_.groups);
-    for (const auto& [id, topic] : stored_names()) names.insert(id);
+    for (const auto& [id, name] : stored_names()) names.insert(id);
     for (const auto& [id, group] : state_.groups) names.insert(id);
     return names;
 }
@@ -76,27 +88,59 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
 }
 
 Task<> GroupSync::store_names(const SourceGroups& source, const OffsetReading& reading) {
-    constexpr size_t kMaxChanges = 1000;
-    constexpr size_t kMaxIdBytes = 1000;
     const auto stored = stored_names();
     std::map<Uuid, MirrorChange::Item> changes;
     size_t count = 0;
-    for (const auto& [id, topic] : stored) {
+    for (const auto& [id, name] : stored) {
         if (source.status && !source.groups.contains(id) && ++count <= kMaxChanges)
-            changes[topic].removed.push_back(std::string(kGroupKeyPrefix) + id);
+            changes[name.topic].removed.push_back(std::string(kGroupKeyPrefix) + id);
     }
     for (const broker::MirroredGroup& group : reading.groups) {
         if (!stored.contains(group.id) && group.id.size() <= kMaxIdBytes && ++count <= kMaxChanges)
             changes[group.offsets.front().partition.topic_id].values.emplace(
                 std::string(kGroupKeyPrefix) + group.id, "");
     }
-    Items items;
-    for (auto& [topic, item] : changes) {
-        item.name = to_string(topic);
-        items.push_back(std::move(item));
+    if (!changes.empty())
+        (void)co_await destination_.change(mirror_, Operation::note,
+                                           named_items(std::move(changes)));
+}
+
+bool GroupSync::has_marks() const {
+    return std::ranges::any_of(stored_names(),
+                               [](const auto& one) { return !one.second.mark.empty(); });
+}
+
+Task<Status> GroupSync::store_marks(bool has_caught_up) {
+    using State = GroupStatus::State;
+    const auto stored = stored_names();
+    std::vector<std::pair<std::string, StoredName>> wanted;
+    for (const auto& [id, name] : stored) {
+        const auto group = state_.groups.find(id);
+        std::string mark = name.mark;
+        if (group == state_.groups.end()) {
+            if (has_caught_up || GroupMark::parse(mark).state == State::moved) mark.clear();
+        } else if (group->second.state != State::waiting) {
+            mark = GroupMark{group->second.state, group->second.is_share}.text();
+        }
+        if (mark != name.mark) wanted.emplace_back(id, StoredName{name.topic, std::move(mark)});
     }
-    if (!items.empty())
-        (void)co_await destination_.change(mirror_, Operation::note, std::move(items));
+    for (const auto& [id, group] : state_.groups) {
+        std::string mark = GroupMark{group.state, group.is_share}.text();
+        if (mark.empty() || stored.contains(id) || id.size() > kMaxIdBytes ||
+            group.at_source->empty())
+            continue;
+        wanted.emplace_back(id, StoredName{group.at_source->front().first.topic_id, mark});
+    }
+    for (size_t at = 0; at < wanted.size(); at += kMaxChanges) {
+        std::map<Uuid, MirrorChange::Item> changes;
+        for (size_t i = at; i < std::min(at + kMaxChanges, wanted.size()); ++i) {
+            const auto& [id, name] = wanted[i];
+            changes[name.topic].values[std::string(kGroupKeyPrefix) + id] = name.mark;
+        }
+        CO_TRY_STATUS(co_await destination_.change(mirror_, Operation::note,
+                                                   named_items(std::move(changes))));
+    }
+    co_return Status();
 }
 
 Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool is_ahead) {
@@ -104,18 +148,27 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
     const Instant read_at = reading.at;
     std::vector<broker::MirroredGroup> groups =
         plan_offsets(destination_.image(), std::move(reading), survey);
-    const auto was_ahead = [](const auto& one) { return one.second.state == State::ahead; };
-    if (is_ahead && !groups.empty() && std::ranges::none_of(state_.groups, was_ahead))
+    const auto any_is_ahead = [this] {
+        return std::ranges::any_of(
+            state_.groups, [](const auto& one) { return one.second.state == State::ahead; });
+    };
+    const bool was_ahead = any_is_ahead();
+    std::map<std::string, std::shared_ptr<const GroupPositions>> sent;
+    std::set<std::string> idle;
+    for (const broker::MirroredGroup& group : groups) {
+        GroupStatus& status = state_.groups[group.id];
+        // The same offsets were stored when all their output had arrived.
+        const bool is_idle = status.state == State::mirrored && *status.stored == *status.at_source;
+        if (is_idle) idle.insert(group.id);
+        sent[group.id] = is_idle && is_ahead ? status.stored : positions_of(group);
+        // A failover must know it even if the response has not arrived.
+        if (is_ahead && !is_idle && status.state != State::moved) status.state = State::ahead;
+    }
+    if (!was_ahead && any_is_ahead())
         destination_.services().log.write(
             LogLevel::warning,
             fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
-    std::map<std::string, std::shared_ptr<const GroupPositions>> sent;
-    for (const broker::MirroredGroup& group : groups) {
-        sent[group.id] = positions_of(group);
-        // A failover must know it even if the response has not arrived.
-        State& state = state_.groups[group.id].state;
-        if (is_ahead && state != State::moved) state = State::ahead;
-    }
+    if (is_ahead) CO_TRY_STATUS(co_await store_marks(false));
     const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
     Status status;
     for (const auto& [id, result] : results) {
@@ -126,12 +179,17 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
                           fmt::format("group {}: {}", in_quotes(id), result.error));
             continue;
         }
-        group.state = is_ahead ? State::ahead : State::mirrored;
+        group.state = is_ahead && !idle.contains(id) ? State::ahead : State::mirrored;
         if (result.has_moved) group.state = State::moved;
         group.stored = *sent.at(id) == *group.at_source ? group.at_source : sent.at(id);
         group.read_at = read_at;
     }
-    co_return status;
+    for (auto& [id, group] : state_.groups) {
+        if (!is_ahead && group.state == State::ahead && !sent.contains(id))
+            group.state = State::mirrored;
+    }
+    const Status marked = co_await store_marks(!is_ahead);
+    co_return status ? marked : status;
 }
 
 Task<Status> GroupSync::copy_settings(bool of_all) {

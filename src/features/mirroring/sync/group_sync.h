@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // GroupSync: stores the offsets of a mirror's groups and the settings of its share groups, and remembers
 // where each group is on both sides.
-// The metadata has the groups' names, because a source need not list a group that has no members.
+// The metadata has the groups' names, because a source need not list a group that has no members, and
+// their marks (GroupMark).
+//
+// Invariant: a group is marked before offsets that are ahead of the copy are stored.
 #pragma once
 
 #include <map>
@@ -25,15 +28,24 @@ public:
     [[nodiscard]] std::set<std::string> known() const;
     /// `began`: before the first request of that reading.
     Task<> learn(const SourceGroups& source, const OffsetReading& reading, Instant began);
-    /// Stores the offsets as far as the copies have their records.
+    /// Stores the offsets as far as the copies have their records. Unless `is_ahead`, every copy has reached the
+    /// source's end of that reading.
     Task<Status> commit(OffsetReading reading, const Survey& survey, bool is_ahead);
+    [[nodiscard]] bool has_marks() const;
     /// The settings of the share groups that have not moved: of all, or of the next hundred in turn.
     Task<Status> copy_settings(bool of_all);
     [[nodiscard]] std::vector<Difference> differences() const;
 
 private:
-    /// Each with the local topic in whose entry it is.
-    [[nodiscard]] std::multimap<std::string, Uuid> stored_names() const;
+    struct StoredName {
+        /// The local topic in whose entry it is.
+        Uuid topic;
+        std::string mark;
+    };
+
+    [[nodiscard]] std::multimap<std::string, StoredName> stored_names() const;
+    /// `has_caught_up`: the groups that read only promoted topics are not ahead any more.
+    Task<Status> store_marks(bool has_caught_up);
     Task<Status> copy_settings_of(std::span<const std::string> groups);
     Task<> store_names(const SourceGroups& source, const OffsetReading& reading);
 

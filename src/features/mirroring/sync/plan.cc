@@ -63,7 +63,7 @@ TopicSettings plan_settings(const Definition& mirror,
             tiering[entry.name] = *entry.value;
         if (entry.name == "ottla.deletion.protection" && entry.value == "true")
             plan.initial[entry.name] = "true";
-        if ((entry.name == "cleanup.policy" || entry.name.starts_with("retention.")) &&
+        if (std::ranges::count(kRetentionSettings, entry.name) > 0 &&
             check_topic_setting(entry.name, *entry.value))
             plan.retention[entry.name] = *entry.value;
         const bool is_own = entry.config_source == kSetOnTopic;
@@ -182,6 +182,7 @@ std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
     std::vector<broker::MirroredGroup> groups;
     for (const auto& [id, group] : source.groups) {
         broker::MirroredGroup local{id, group.is_share};
+        local.is_complete = source.status && group.unstable_topics.empty();
         const std::string* name = nullptr;
         metadata::TopicPtr topic;
         for (const SourceGroup::Committed& one : group.offsets) {
@@ -233,9 +234,10 @@ std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
                !survey.at(key).is_stopped && reading.ends.at(key) >= survey.at(key).high_watermark;
     };
     for (broker::MirroredGroup& group : reading.groups) {
-        std::erase_if(group.offsets, [&](const auto& one) {
+        const size_t dropped = std::erase_if(group.offsets, [&](const auto& one) {
             return !reading.ends.contains(one.partition) || !is_same_log(one.partition);
         });
+        if (dropped > 0) group.is_complete = false;
         for (broker::MirroredOffset& one : group.offsets)
             one.offset = std::min(one.offset, survey.at(one.partition).high_watermark);
     }

@@ -7,6 +7,7 @@
 // pure
 #pragma once
 
+#include <array>
 #include <set>
 #include <string>
 #include <vector>
@@ -27,6 +28,10 @@ bool is_selected(const Definition& mirror,
                  const std::string& name,
                  const SourceTopic& topic);
 
+/// They decide which records a topic keeps.
+inline constexpr std::array<std::string_view, 4> kRetentionSettings{
+    "cleanup.policy", "min.compaction.lag.ms", "retention.bytes", "retention.ms"};
+
 struct TopicSettings {
     /// Those that keep following the source.
     ConfigValues copied;
@@ -34,7 +39,7 @@ struct TopicSettings {
     ConfigValues initial;
     /// The names of those that this cluster does not know, or not with that value.
     std::set<std::string> skipped;
-    /// The source's retention and cleanup policy, whether or not they are copied.
+    /// The source's kRetentionSettings, whether or not they are copied.
     ConfigValues retention;
 };
 TopicSettings plan_settings(const Definition& mirror,

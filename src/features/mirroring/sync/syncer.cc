@@ -37,8 +37,10 @@ void keep_only(const Topics& topics, OffsetReading& reading) {
     std::erase_if(reading.ends,
                   [&ids](const auto& one) { return !ids.contains(one.first.topic_id); });
     for (broker::MirroredGroup& group : reading.groups) {
-        std::erase_if(group.offsets,
-                      [&ids](const auto& one) { return !ids.contains(one.partition.topic_id); });
+        const size_t dropped = std::erase_if(group.offsets, [&ids](const auto& one) {
+            return !ids.contains(one.partition.topic_id);
+        });
+        if (dropped > 0) group.is_complete = false;
         std::ranges::sort(group.offsets, {}, &broker::MirroredOffset::partition);
     }
     std::erase_if(reading.groups, [](const auto& group) { return group.offsets.empty(); });
@@ -375,7 +377,8 @@ Task<> Syncer::read_expired(const SourceMetadata& cluster, const Topics& topics)
 }
 
 void Syncer::await_records(const Snapshot& snapshot) {
-    if (snapshot.reading.groups.empty()) return set_problem("storing group offsets", {});
+    if (snapshot.reading.groups.empty() && !groups_.has_marks())
+        return set_problem("storing group offsets", {});
     pending_ = snapshot.reading;
     pending_->lacks_topics = !snapshot.topics;
 }
@@ -452,6 +455,12 @@ Task<Status> Syncer::attempt(Promotion& promotion) {
     if (destination_.now() >= promotion.deadline || background_.is_stopped())
         co_return obstacle("the time is over");
     promotion.is_committing = true;
+    // Records name the schemas that this registry lacks, so their ids must not be given to others.
+    if (std::ranges::any_of(state_.schemas, &Difference::is_loss)) {
+        Items items{{MirrorChange::kDefinition, {{key::kSkipsSchemaIds, "true"}}}};
+        CO_TRY_STATUS(co_await destination_.change(mirror_, Operation::alter, std::move(items)));
+        (void)co_await skip_schema_ids(destination_, mirror_, registry_);
+    }
     CO_TRY_STATUS(co_await switch_over(destination_, mirror_, promotion.command, topics, survey_));
     co_return Status();
 }
@@ -551,8 +560,7 @@ Task<Status> Syncer::commit_for_promotion(OffsetReading reading, const Topics& t
     std::erase_if(reading.groups, [&own_offsets](const broker::MirroredGroup& group) {
         return own_offsets.contains(group.id) && own_offsets.at(group.id) == group.offsets.size();
     });
-    CO_TRY_STATUS(co_await groups_.commit(std::move(own), survey_, false));
-    if (reading.groups.empty()) co_return Status();
+    if (own.groups.empty() && reading.groups.empty()) co_return Status();
     Survey survey = survey_;
     Progress progress = progress_of(destination_.image(), reading, survey);
     for (const Instant until = destination_.now() + kMaxWait;
@@ -561,7 +569,11 @@ Task<Status> Syncer::commit_for_promotion(OffsetReading reading, const Topics& t
         survey = co_await destination_.survey(mirror_.name);
         progress = progress_of(destination_.image(), reading, survey);
     }
-    co_return co_await groups_.commit(std::move(reading), survey, progress != Progress::reached);
+    // Their own go by the survey that has confirmed them, so that none is left out.
+    const bool is_ahead = progress != Progress::reached;
+    CO_TRY_STATUS(co_await groups_.commit(std::move(own), survey_, is_ahead));
+    if (reading.groups.empty()) co_return Status();
+    co_return co_await groups_.commit(std::move(reading), survey, is_ahead);
 }
 
 }  // namespace ottla::mirroring

@@ -2,7 +2,7 @@
 // Syncer: the periodic work of one mirror, on the first shard of one broker. A round reads the
 // source's group offsets, then its topics, then their ends. Offsets and settings wait until the
 // partition leaders have caught up with them. Promotions run between rounds. It stores nothing but
-// the names of the groups, so another broker can take over at any time.
+// the names and marks of the groups, so another broker can take over at any time.
 //
 // Invariant: a promotion has every record and offset that the source had acknowledged when its attempt began.
 #pragma once
