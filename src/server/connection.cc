@@ -435,8 +435,10 @@ Task<Status> Connection::take_credit(broker::RequestPool& pool,
 
 Connection::Timing Connection::start_timing(const Request& request, Instant arrived) {
     if (services_.stages == nullptr) return {};
-    const auto* stages = services_.stages->of(request.header.request_api_key, request.request_class);
-    if (stages != nullptr) stages->queue.observe(std::max(read_at_, services_.runtime.now()) - arrived);
+    const ConnectionStages* const stages =
+        services_.stages->of(request.header.request_api_key, request.request_class);
+    if (stages == nullptr) return {};
+    stages->queue.observe(std::max(read_at_, services_.runtime.now()) - arrived);
     return {stages, arrived, {}};
 }
 

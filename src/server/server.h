@@ -109,7 +109,9 @@ private:
     Task<> turn_away(std::unique_ptr<Stream> stream, Duration patience);
     Task<> leaves(std::string address, Slot slot);
     /// Returns the connection's id; it is not running yet.
-    uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name, bool has_moved = false);
+    uint64_t welcome(std::unique_ptr<Stream> stream,
+                     const std::string& name,
+                     bool has_moved = false);
     /// Null: none.
     [[nodiscard]] broker::ListenerProtectionPtr protection_of(std::string_view listener) const;
     [[nodiscard]] TlsProfilePtr tls_of(std::string_view listener) const;

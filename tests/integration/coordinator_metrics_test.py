@@ -17,7 +17,7 @@ def begin_transaction(client, name, timeout_ms=600_000):
     """On partition 0 of the topic t."""
     client.succeed("FindCoordinator", 3, {"key": name, "key_type": 1})
     given = client.succeed("InitProducerId", 1, {"transactional_id": name, "transaction_timeout_ms": timeout_ms})
-    producer = {"transactional_id": name, "producer_id": given["producer_id"], "producer_epoch": given["producer_epoch"]}
+    producer = {"transactional_id": name, **{key: given[key] for key in ("producer_id", "producer_epoch")}}
     client.succeed("AddPartitionsToTxn", 3, {f"v3_and_below_{key}": value for key, value in producer.items()}
                    | {"v3_and_below_topics": [{"name": "t", "partitions": [0]}]})
     return producer

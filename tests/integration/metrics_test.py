@@ -168,8 +168,9 @@ class GroupLag(unittest.TestCase):
                     client.produce("t", batch([b"x"] * count, timestamp=int((time.time() - age) * 1000)))
                 client.succeed("FindCoordinator", 3, {"key": "g"})
                 for group, offset in (("abandoned", 0), ("stuck", 999)):
-                    client.succeed("OffsetCommit", 8, {"group_id": group, "generation_id_or_member_epoch": -1, "topics": [
-                        {"name": "t", "partitions": [{"partition_index": 0, "committed_offset": offset}]}]})
+                    topics = [{"name": "t", "partitions": [{"partition_index": 0, "committed_offset": offset}]}]
+                    client.succeed("OffsetCommit", 8,
+                                   {"group_id": group, "generation_id_or_member_epoch": -1, "topics": topics})
             broker.stop()
             broker.start()
             age_of = 'ottla_group_lag_seconds{{group="{}",topic="t"}}'.format

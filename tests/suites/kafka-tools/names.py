@@ -67,7 +67,7 @@ def migration(checks):
             found = [row for row in rows if row["check"] == "monitoring"]
             suite.equal(["warning"], [row["state"] for row in found], f"the monitoring step in {rows}")
             rules = next(word for word in found[0]["fix"].split() if word.endswith(".yaml"))
-            suite.equal(True, (pathlib.Path(__file__).resolve().parents[3] / rules).is_file(), f"whether {rules} exists")
+            suite.equal(True, (pathlib.Path(__file__).resolve().parents[3] / rules).is_file(), f"{rules} exists")
         with checks.check("`ottla doctor` and our tools work with Apache Kafka"):
             rows = json.loads(harness.cli(kafka, "doctor", "--output", "json", check=False).stdout)
             states = {row["check"]: row["state"] for row in rows if row["check"] != "disk"}
