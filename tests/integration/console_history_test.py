@@ -9,7 +9,7 @@ import unittest
 from console_client import Console, Node, SecuredCluster
 from console_test import fill
 from disk_full_test import small_disk
-from harness import cli
+from harness import OTTLA, cli, run
 from local_cluster import wait_until
 from messages import Connection
 
@@ -144,7 +144,7 @@ class Events(unittest.TestCase):
         hidden = "listener.name.later.ssl.key.password: (not set) → (hidden)"
         self.assertEqual(seen(2, "Broker 2 changed"), [(hidden, author)])
         second.stop()
-        self.assertIn(b"ssl.key.password", file_of(second).read_bytes())
+        self.assertIn(hidden, run(OTTLA, "inspect", str(file_of(second))).stdout.decode())
         self.assertNotIn(b"hush-hush", file_of(second).read_bytes())
 
 

@@ -104,6 +104,7 @@ std::optional<TextKind> text_kind_of(std::string_view path) {
     if (name == storage::kMovedFile) return TextKind::moved;
     if (name == ".ottla-incarnation") return TextKind::incarnation;
     if (name == ".ottla-cluster-id") return TextKind::cluster_id;
+    if (name == ".ottla-console-history") return TextKind::console_history;
     if (name.ends_with("-offset-checkpoint")) return TextKind::offsets;
     return std::nullopt;
 }

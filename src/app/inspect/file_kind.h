@@ -47,6 +47,7 @@ enum class TextKind : uint8_t {
     incarnation,
     moved,
     cluster_id,
+    console_history,
 };
 std::optional<TextKind> text_kind_of(std::string_view path);
 /// The last name of the folder that the file lies in.

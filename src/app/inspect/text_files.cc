@@ -3,6 +3,7 @@
 // has the last word, so that nothing is called intact here that a start would refuse.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <optional>
@@ -12,6 +13,7 @@
 #include "base/crc32c.h"
 #include "base/json.h"
 #include "base/uuid.h"
+#include "features/console/history/history_file.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
 #include "storage/disk/offset_checkpoint.h"
@@ -33,6 +35,8 @@ constexpr std::array kRetiredColumns = {Column{"journal_id"}};
 constexpr std::array kMovedColumns = {Column{"moves"}, Column{"generation", 22}};
 constexpr std::array kIncarnationColumns = {Column{"incarnation", 22},
                                             Column{"previous_broker_epoch"}, Column{"boot_id"}};
+constexpr std::array kEventColumns = {Column{"timestamp", 13}, Column{"kind", 8}, Column{"text", 50},
+                                      Column{"values", 30}, Column{"authors"}};
 constexpr std::array kQuorumColumns = {Column{"leader_epoch"}, Column{"leader_id"},
                                        Column{"voted_id"},     Column{"voted_directory_id", 22},
                                        Column{"data_version"}, Column{"content", 0, true}};
@@ -207,6 +211,16 @@ void print_incarnation(std::string_view text, Report& report) {
         {std::string(incarnation), parse_int64(previous).value_or(-1), std::string(boot_id)});
 }
 
+/// Only its events, the oldest first.
+void print_console_history(std::string_view text, Report& report) {
+    report.begin(kEventColumns);
+    auto history = console::history::decode_history(Buffer::copy_of(text));
+    if (!history) return report.damage(0, history.error().detail);
+    std::ranges::stable_sort(history->events, {}, &console::history::ClusterEvent::time);
+    for (const console::history::ClusterEvent& event : history->events)
+        report.row({event.time.value(), event.kind, event.text, event.values, event.authors});
+}
+
 /// For a file under another name: what its first lines look like.
 std::optional<TextKind> guess_kind(std::string_view text) {
     if (text.starts_with("OTTLACAT")) return TextKind::catalogue;
@@ -259,6 +273,7 @@ void print_checkpoint(Source& source, const InspectOptions& options, Report& rep
         case TextKind::retired_journal: return print_retired(*text, report);
         case TextKind::moved: return print_moved(*text, report);
         case TextKind::incarnation: return print_incarnation(*text, report);
+        case TextKind::console_history: return print_console_history(*text, report);
     }
 }
 
