@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -216,9 +217,10 @@ void print_console_history(std::string_view text, Report& report) {
     report.begin(kEventColumns);
     auto history = console::history::decode_history(Buffer::copy_of(text));
     if (!history) return report.damage(0, history.error().detail);
-    std::ranges::stable_sort(history->events, {}, &console::history::ClusterEvent::time);
-    for (const console::history::ClusterEvent& event : history->events)
-        report.row({event.time.value(), event.kind, event.text, event.values, event.authors});
+    std::multimap<WallTime, const console::history::ClusterEvent*> by_time;
+    for (const auto& event : history->events) by_time.emplace(event.time, &event);
+    for (const auto& [time, event] : by_time)
+        report.row({time.value(), event->kind, event->text, event->values, event->authors});
 }
 
 /// For a file under another name: what its first lines look like.
