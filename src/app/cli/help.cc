@@ -164,7 +164,7 @@ Examples:
                          topic.properties.exclude, acls.enable, follow.log.start, sync.interval.ms,
                          max.bytes.per.second, schema.registry.url
   --adopt                continues local topics that have the source's records, for a failback
-  --accept-loss          lets promote and --adopt go on although records are lost or repeated;
+  --accept-loss          lets promote, alter and --adopt go on although records are lost or repeated;
                          with resume, continues stopped partitions at their local end
   --findings             what differs from the source, as rows; all commands print it as notes
   promote                waits until the source is idle and all is copied; stop its clients first

@@ -71,7 +71,8 @@ Status read_definition(Arguments& arguments, client::MirrorCommand& command) {
     TRY(const auto file, arguments.option("--source-config"));
     TRY(const auto changes, take_config_changes(arguments, "--set", "--unset"));
     command.adopts = arguments.flag("--adopt");
-    command.accepts_loss = command.adopts && arguments.flag("--accept-loss");
+    command.accepts_loss =
+        (command.adopts || command.verb == "alter") && arguments.flag("--accept-loss");
     command.executes = !arguments.flag("--dry-run");
     for (const auto& [name, value] : changes) {
         if (command.set.contains(name)) return usage_error(name + " is given twice");
