@@ -63,9 +63,10 @@ Check check_replicas(const PartitionCounts& partitions) {
     const std::string why =
         fmt::format("{} partitions are under-replicated: {}", weak.count, weak.text());
     if (rejecting.count == 0) {
-        return {"replicas", Verdict::weak, why, counted(weak.count, "under-replicated partition"),
-                "that is normal for a while after a restart; if it lasts, check the followers' "
-                "network and disks"};
+        return {
+            "replicas", Verdict::weak, why, counted(weak.count, "under-replicated partition"),
+            "that is normal for a while after a restart, and while a disk is slow; if it lasts, "
+            "check the followers' network and disks"};
     }
     return {"replicas", Verdict::broken,
             fmt::format("{}; {} are below min.insync.replicas: {}", why, rejecting.count,
@@ -317,7 +318,7 @@ Check check_voters(const Quorum& quorum) {
     return {"voters", has_majority ? Verdict::weak : Verdict::broken,
             fmt::format("{}; lagging or down: {}", caught_up, lagging.text()),
             subject("Voter", lagging) + " lagging or down",
-            "start the controller again, or replace it. To remove it: " +
+            "if the controller is down, start it again or replace it. To remove it: " +
                 how_to_remove_voter(ids.front())};
 }
 
@@ -337,8 +338,9 @@ std::string describe_lost_quorum(const Survey& survey) {
         voters.push_back(std::to_string(voter.node_id));
     }
     return fmt::format(
-        "node {} has no active controller: a majority of the voters{} is down or cut off; start "
-        "them again, or see \"The quorum is lost\" in docs/RECOVERY.md",
+        "node {} has no active controller: a majority of the voters{} is down or cut off, or a "
+        "slow disk delays the election; start those that are down. If they are gone for good, see "
+        "\"The quorum is lost\" in docs/RECOVERY.md",
         survey.cluster.ottla_node_id,
         voters.empty() ? "" : fmt::format(" ({})", fmt::join(voters, ", ")));
 }

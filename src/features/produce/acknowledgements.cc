@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/produce/acknowledgements.h"
 
+#include <algorithm>
+
 #include "shard/controller_client.h"
 #include "shard/partition_table.h"
 
@@ -9,8 +11,14 @@ namespace ottla::broker {
 using replication::Partition;
 
 Status Acknowledgements::check_not_isolated(const Partition& partition) const {
-    const bool needs_followers = partition.leadership().in_sync_replicas.size() > 1;
+    const auto& leadership = partition.leadership();
+    const bool needs_followers = leadership.in_sync_replicas.size() > 1;
     if (!needs_followers || !isolation_.is_isolated()) return {};
+    // A follower is silent while it writes, so on a slow disk its silence is no evidence.
+    const auto is_slow_follower = [&leadership](BrokerId replica) {
+        return replica != leadership.leader && leadership.is_on_slow_disk(replica);
+    };
+    if (std::ranges::any_of(leadership.in_sync_replicas, is_slow_follower)) return {};
     return fail(ErrorCode::not_leader_or_follower,
                 "this broker has lost contact with the controllers and with its followers");
 }

@@ -49,7 +49,8 @@ std::string lost_quorum_warning(const broker::NodeReport& report, Duration since
     }
     return fmt::format(
         "no active controller for {} s: a majority of the voters ({}) is down or cannot be "
-        "reached. Until it is back, topics cannot be changed and failed leaders are not replaced",
+        "reached, or a slow disk delays the election. Until there is one, topics cannot be changed "
+        "and failed leaders are not replaced",
         since / std::chrono::seconds(1), fmt::join(voters, ", "));
 }
 

@@ -104,6 +104,8 @@ Task<> StallWatch::probe(uint32_t shard) {
     slow_disks_.add(directories);
     probes_[shard] = {};
     for (const storage::DirectoryActivity& one : directories) {
+        if (one.activity.commits > 0 && one.log_dir == metadata_directory_)
+            metadata_disk_worked_at_ = runtime_.now();
         if (one.activity.pending_since < probes_[shard].oldest_write.since)
             probes_[shard].oldest_write = {one.activity.pending_since, one.log_dir};
     }
@@ -124,6 +126,11 @@ void StallWatch::check_shards() {
 
 void StallWatch::check_disks() {
     PendingWrite oldest{quorum_.writing_since(), metadata_directory_};
+    // A write of the metadata log has up to a dozen steps. While the journals on that disk commit, it is only slow.
+    constexpr int kMaxExtraTimeouts = 3;
+    if (oldest.since != kNever)
+        oldest.since = std::clamp(metadata_disk_worked_at_, oldest.since,
+                                  oldest.since + (kMaxExtraTimeouts * disk_timeout_));
     for (const Probe& one : probes_) {
         // A stalled shard cannot report that its write has completed.
         if (one.sent != kNever && runtime_.now() - one.sent > DiskWatch::kTurn) continue;

@@ -66,6 +66,8 @@ private:
     SlowDiskWatch slow_disks_;
     /// The longest that a thread of this process was late in this interval.
     Duration own_delay_{};
+    /// When a journal in the metadata log's directory was last seen to commit.
+    Instant metadata_disk_worked_at_;
     bool is_withdrawn_ = false;
     Event probed_;
     Event closing_;
