@@ -7,6 +7,7 @@
 
 #include "base/uuid.h"
 #include "raft/metadata_folder.h"
+#include "storage/directory/restoring_file.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -216,6 +217,14 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
             "metadata.log.dir {} is not among the open log directories", options.metadata_dir));
     }
     LogDirectory& home = **metadata;
+    for (const LogDirectory* directory : directories) {
+        if (directory->meta()) continue;
+        const auto entries = co_await ports.files.list(directory->path());
+        if (entries && std::ranges::count(*entries, storage::kRestoringFile, &DirectoryEntry::name) > 0)
+            co_return format_error(fmt::format(
+                "`ottla restore` was interrupted in {}: run it again, with the same options",
+                directory->path()));
+    }
     CO_TRY(const std::string cluster, agreed_cluster(directories, options));
     if (cluster.empty() && options.beginning != Beginning::alone) {
         co_return refuse_without_id(options);

@@ -9,7 +9,7 @@ import tempfile
 import time
 import unittest
 
-from harness import START_LIMIT_SECONDS, Broker, cli
+from harness import START_LIMIT_SECONDS, Broker, cli, run
 from local_cluster import states, wait_until
 from messages import Connection, error_codes
 from tiered import (
@@ -68,7 +68,7 @@ def call(target, api, version, fields):
 
 def committed_offsets(target):
     found = {}
-    for group in ("app", "plain"):
+    for group in ("app", "plain", "new"):
         call(target, "FindCoordinator", 1, {"key": group, "key_type": 0})
         for topic in call(target, "OffsetFetch", 7, {"group_id": group, "topics": None})["topics"]:
             found[group] = max(partition["committed_offset"] for partition in topic["partitions"])
@@ -181,16 +181,17 @@ class ContinuousBackup(unittest.TestCase):
         # It keeps the next output out of the backup.
         Transaction(cluster, "other").write("output", "open")
         Transaction(cluster, "app").write("output", "B").commit_offset("app", "input", 2).end(True)
+        Transaction(cluster, "new").write("output", "C").commit_offset("new", "input", 2).end(True)
         consume(cluster, "input", "--group", "plain")
         wait_for_backup(cluster, "input", "__consumer_offsets")
         self.restore_all(cluster)
         self.assertEqual(consume(cluster, "output"), ["A"])
-        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3})
+        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
         produce(cluster, "output", ["new"])
         wait_for_backup(cluster, "output")
         self.restore_all(cluster)
         self.assertEqual(consume(cluster, "output"), ["A", "new"])
-        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3})
+        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
 
     def rehearsed_offsets(self):
         with tempfile.TemporaryDirectory() as directory:
@@ -275,6 +276,8 @@ class ContinuousBackup(unittest.TestCase):
         restore(node, "--force")
         # An attempt that was interrupted before its last step needs none of the records again.
         pathlib.Path(node.data, "meta.properties").rename(pathlib.Path(node.data, ".ottla-restoring"))
+        refused = run(*node.command(), check=False)
+        self.assertIn(b"`ottla restore` was interrupted", refused.stdout + refused.stderr)
         self.assertRegex(restore(node).stderr, rb"replicas: (\d+) of \1 partitions\n")
         stored = set(self.objects_of_topics())
         node.start()

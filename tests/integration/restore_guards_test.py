@@ -182,6 +182,21 @@ class Store(Case):
         live.start()
         self.assertEqual((consume(live, "events"), consume(live, "table")), (LINES * 2, LINES * 2))
 
+    def test_the_backup_continues_although_the_other_cluster_has_deleted_segments(self):
+        live, drill = self.broker(), self.broker()
+        live.start()
+        self.fill(live)
+        live.stop()
+        restore(drill, "--force")
+        drill.start()
+        cli(drill, "topic", "delete", "events")
+        cli(drill, "topic", "purge", "events")
+        drill.kill()
+        live.start()
+        restore(live, "--reclaim")
+        produce(live, "table", ["after"], "--key", "k")
+        wait_until(lambda: max(point["generation"] for point in points(live)) == 2)
+
     def test_one_restored_node_of_three_does_not_cost_the_others_their_store(self):
         cluster = self.fill(self.enterContext(three_nodes(self.setting)))
         *intact, empty = cluster.nodes

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "config/internal_topic_names.h"
 #include "protocol/coordinator_record.h"
@@ -21,6 +22,7 @@ using RecordValue = std::optional<Buffer>;
 
 template <class Key, class Value>
 Result<RecordValue> cut_commit(const RestorePlan& plan,
+                               bool is_withheld,
                                const Buffer& key_bytes,
                                const Buffer& value_bytes) {
     TRY(const Key key, protocol::decode_record_key<Key>(key_bytes));
@@ -28,7 +30,8 @@ Result<RecordValue> cut_commit(const RestorePlan& plan,
     const RestoredPartition* const partition =
         plan.find(plan.image.topic(key.topic), key.partition);
     if (partition == nullptr) return std::nullopt;
-    commit.value.offset = std::min(commit.value.offset, partition->end().value());
+    const Offset max_offset = is_withheld ? partition->head.log_start : partition->end();
+    commit.value.offset = std::min(commit.value.offset, max_offset.value());
     if constexpr (requires { commit.value.leader_epoch; })
         commit.value.leader_epoch = kNoLeaderEpoch.value();
     // Without members, offsets expire by this time, although they may have been in use until the end.
@@ -85,6 +88,7 @@ bool survives_without_members(int16_t type) {
 
 Result<RecordValue> cut_value(const RestorePlan& plan,
                               bool is_share_state,
+                              bool is_withheld,
                               int16_t type,
                               const Buffer& key,
                               const Buffer& value) {
@@ -100,11 +104,18 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
     if (type == protocol::ShareGroupStatePartitionMetadataKey::kRecordType)
         return cut_initialized(plan, key, value);
     if (type == protocol::OffsetCommitKey::kRecordType)
-        return cut_commit<protocol::OffsetCommitKey, protocol::OffsetCommitValue>(plan, key, value);
+        return cut_commit<protocol::OffsetCommitKey, protocol::OffsetCommitValue>(plan, is_withheld,
+                                                                                  key, value);
     if (type == protocol::LegacyOffsetCommitKey::kRecordType)
         return cut_commit<protocol::LegacyOffsetCommitKey, protocol::LegacyOffsetCommitValue>(
-            plan, key, value);
+            plan, is_withheld, key, value);
     return value;
+}
+
+template <class Key>
+Result<std::tuple<std::string, std::string, int32_t>> commit_key(const Buffer& bytes) {
+    TRY(Key key, protocol::decode_record_key<Key>(bytes));
+    return std::tuple(std::move(key.group), std::move(key.topic), key.partition);
 }
 
 }  // namespace
@@ -126,23 +137,38 @@ Status note_share_states(RestorePlan& plan, const Buffer& batches) {
     return {};
 }
 
-Result<Buffer> rewrite_positions(const RestorePlan& plan,
-                                 std::string_view topic,
-                                 const BatchView& batch,
-                                 Codecs& codecs) {
-    const bool is_share_state = topic == broker::kShareStateTopic;
-    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
+PositionRewriter::PositionRewriter(const RestorePlan& plan, std::string_view topic, Codecs& codecs)
+    : plan_(plan), is_share_state_(topic == broker::kShareStateTopic), codecs_(codecs) {}
+
+Result<Buffer> PositionRewriter::rewrite(const BatchView& batch) { return rewrite(batch, false); }
+
+Result<Buffer> PositionRewriter::withhold(const BatchView& batch) { return rewrite(batch, true); }
+
+Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_withheld) {
+    TRY(const auto plain, codecs_.records_of(batch, kMaxStoredBatchBytes));
     BatchBuilder builder(
-        codecs, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});
+        codecs_, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});
     RecordIterator records(batch, plain);
     for (Record record; records.next(record);) {
         if (!record.key) continue;
         const Buffer key = Buffer::copy_of(*record.key);
         TRY(const int16_t type, protocol::record_type(key));
-        if (!is_share_state && !survives_without_members(type)) continue;
+        if (!is_share_state_ && !survives_without_members(type)) continue;
+        const bool is_legacy = type == protocol::LegacyOffsetCommitKey::kRecordType;
+        if (!is_share_state_ && (is_legacy || type == protocol::OffsetCommitKey::kRecordType)) {
+            TRY(CommitKey name, is_legacy ? commit_key<protocol::LegacyOffsetCommitKey>(key)
+                                          : commit_key<protocol::OffsetCommitKey>(key));
+            if (is_withheld && committed_.contains(name)) continue;
+            if (record.value) {
+                committed_.insert(std::move(name));
+            } else {
+                committed_.erase(name);
+            }
+        }
         RecordValue value;
         if (record.value) {
-            TRY(value, cut_value(plan, is_share_state, type, key, Buffer::copy_of(*record.value)));
+            TRY(value, cut_value(plan_, is_share_state_, is_withheld, type, key,
+                                 Buffer::copy_of(*record.value)));
         }
         builder.append(record.timestamp, record.key,
                        value ? OptionalBytes(value->span()) : std::nullopt);

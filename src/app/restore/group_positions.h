@@ -3,7 +3,11 @@
 // restored end are moved back to it, or consumers would skip the new records there. Members are dropped, so that no group waits for them.
 #pragma once
 
+#include <cstdint>
+#include <set>
+#include <string>
 #include <string_view>
+#include <tuple>
 
 #include "app/restore/restore_plan.h"
 #include "records/codec.h"
@@ -14,10 +18,27 @@ namespace ottla::app::restore {
 /// than the groups, which have to initialize the other partitions again.
 Status note_share_states(RestorePlan& plan, const Buffer& batches);
 
-/// The batch that replaces `batch` of `topic`, within the same offsets. It may be empty.
-Result<Buffer> rewrite_positions(const RestorePlan& plan,
-                                 std::string_view topic,
-                                 const BatchView& batch,
-                                 Codecs& codecs);
+/// Of one partition of either topic. It gets that partition's batches in their order.
+class PositionRewriter {
+public:
+    PositionRewriter(const RestorePlan& plan, std::string_view topic, Codecs& codecs);
+
+    /// The batch that replaces `batch`, within the same offsets. It may be empty.
+    Result<Buffer> rewrite(const BatchView& batch);
+    /// For commits whose output the backup may lack (offset_barrier.h). One is dropped if its group has an earlier
+    /// offset there. Otherwise it becomes the log start, since a group without an offset may start at the end.
+    Result<Buffer> withhold(const BatchView& batch);
+
+private:
+    /// A group, a topic and a partition.
+    using CommitKey = std::tuple<std::string, std::string, int32_t>;
+
+    Result<Buffer> rewrite(const BatchView& batch, bool is_withheld);
+
+    const RestorePlan& plan_;
+    const bool is_share_state_;
+    Codecs& codecs_;
+    std::set<CommitKey> committed_;
+};
 
 }  // namespace ottla::app::restore

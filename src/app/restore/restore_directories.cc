@@ -12,6 +12,7 @@
 #include "raft/metadata_folder.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
+#include "storage/directory/restoring_file.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -19,7 +20,7 @@ namespace ottla::app::restore {
 
 namespace {
 
-constexpr std::string_view kRestoringFile = ".ottla-restoring";
+using storage::kRestoringFile;
 constexpr size_t kParallelLogs = 8;
 constexpr raft::SnapshotId kRestoredSnapshot{Offset{1}, LeaderEpoch{1}};
 

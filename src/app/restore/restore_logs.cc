@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "app/restore/group_positions.h"
 #include "config/internal_topic_names.h"
 #include "metadata/extensions.h"
 #include "ottla/sync.h"
@@ -139,12 +138,13 @@ Task<Status> LogRestorer::verify(RestoredPartition& partition) {
 
 Task<Status> LogRestorer::write_copy(RestoredPartition& partition, LogWriter& log) {
     const remote::PartitionBackup& head = partition.head;
+    PositionRewriter positions(plan_, partition.name.topic, codecs_);
     const auto append = [&](Buffer batches) {
-        return append_copied(partition, std::move(batches), log);
+        return append_copied(partition, positions, std::move(batches), log);
     };
     CO_TRY_STATUS(co_await download(partition, head.extents, append));
     const auto append_later = [&](Buffer batches) {
-        return append_copied(partition, std::move(batches), log, head.end);
+        return append_copied(partition, positions, std::move(batches), log, head.end);
     };
     CO_TRY_STATUS(co_await download(partition, partition.records, append_later));
     if (log.end().value_or(head.log_start) >= partition.end()) co_return Status();
@@ -221,6 +221,7 @@ Task<Status> LogRestorer::download(RestoredPartition& partition,
 }
 
 Task<Status> LogRestorer::append_copied(const RestoredPartition& partition,
+                                        PositionRewriter& positions,
                                         Buffer batches,
                                         LogWriter& log,
                                         std::optional<Offset> later_from) {
@@ -230,13 +231,12 @@ Task<Status> LogRestorer::append_copied(const RestoredPartition& partition,
     GrowingBuffer out;
     for (BatchCursor cursor(batches.span()); cursor.next() == BatchStep::batch;) {
         const BatchView& batch = cursor.batch();
-        if (batch.offset_end() <= start ||
-            (later_from && (batch.base_offset() < *later_from || batch.is_transactional())))
-            continue;
+        if (batch.offset_end() <= start || batch.base_offset() < later_from) continue;
         Buffer kept = batches.slice(cursor.position(), batch.size());
         if (topic == metadata::kSchemasTopic) CO_TRY_STATUS(schema_ids_.note(batch, codecs_));
         if (has_positions && batch.record_count() > 0) {
-            CO_TRY(kept, rewrite_positions(plan_, topic, batch, codecs_));
+            const bool is_withheld = later_from && batch.is_transactional();
+            CO_TRY(kept, is_withheld ? positions.withhold(batch) : positions.rewrite(batch));
         }
         // The first segment must begin at the log start, or consumers there would be out of range.
         if (!kept.empty() && !log.end() && out.size() == 0 && batch.base_offset() > start)

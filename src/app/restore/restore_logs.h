@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "app/restore/group_positions.h"
 #include "app/restore/log_writer.h"
 #include "app/restore/restore_context.h"
 #include "app/restore/restore_plan.h"
@@ -35,8 +36,9 @@ private:
     Task<Status> download(RestoredPartition& partition,
                           std::span<const remote::Extent> extents,
                           std::function<Task<Status>(Buffer)> take);
-    /// `later_from`: only the batches from there on that are of no transaction.
+    /// `later_from`: only the batches from there on, of which those of transactions are withheld.
     Task<Status> append_copied(const RestoredPartition& partition,
+                               PositionRewriter& positions,
                                Buffer batches,
                                LogWriter& log,
                                std::optional<Offset> later_from = std::nullopt);

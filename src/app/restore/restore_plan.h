@@ -25,7 +25,7 @@ struct RestoredPartition {
     /// Null if the point has nothing of this partition.
     remote::PartitionBackupPtr stored;
     /// The same, with the start, end and aborted transactions that it comes back with. Of `__consumer_offsets` it
-    /// may be an earlier one (offset_barrier.h), behind which only the commits outside transactions come back.
+    /// may be an earlier one (offset_barrier.h), behind which the commits of transactions are withheld.
     remote::PartitionBackup head;
     /// The extents with the batches of the tail, or with those later commits.
     std::vector<remote::Extent> records;

@@ -268,6 +268,10 @@ Task<Result<bool>> reclaim_store(Ports ports,
     CO_TRY(const Buffer cluster_id, co_await store.read(remote::owner_key(owners->own), {0, 4096}));
     CO_TRY_STATUS(co_await remove_undone_reports(store, next));
     CO_TRY_STATUS(co_await report_last_point(store, std::move(list), owners->own.generation, next));
+    const std::chrono::milliseconds now(store.runtime().wall_time().value());
+    const auto minute = static_cast<int32_t>(now / std::chrono::minutes(1)) + 1;
+    CO_TRY_STATUS(co_await store.write(
+        remote::restore_mark_key(next, RestoreMark::reclaimed, minute), Buffer()));
     CO_TRY_STATUS(co_await store.write(remote::owner_key(next), cluster_id));
     co_return true;
 }

@@ -8,6 +8,7 @@
 #include "base/time_slice.h"
 #include "config/topic_config.h"
 #include "metadata/extensions.h"
+#include "remote/backup/coverage.h"
 #include "remote/backup/offset_barrier.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
@@ -230,7 +231,12 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
         const BackupForm form =
             is_led && end > saved ? backup_form(services_, partition) : BackupForm();
         if (is_led && end <= saved) arrivals_.try_emplace(key);
-        if (form.is_current() || form.kind == BackupKind::segments) {
+        const bool awaits_segments =
+            form.kind == BackupKind::segments && !form.has_tail &&
+            !remote::coverage_of(services_.metadata.image(), services_.metadata.settings(),
+                                 partition.log_name().topic)
+                 .is_opted_out;
+        if (form.is_current() || awaits_segments) {
             const bool is_known = arrivals_.insert(before.extract(key)).inserted;
             Arrivals& arrivals = arrivals_[key];
             std::erase_if(arrivals, [saved](const auto& one) { return one.first <= saved; });
@@ -239,7 +245,7 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
             if (!is_known && !arrivals.empty())
                 arrivals.front().second = co_await first_timestamp(partition, saved);
             limit_arrivals(arrivals);
-            WallTime& time = form.kind == BackupKind::segments ? oldest.tiered : oldest.copied;
+            WallTime& time = awaits_segments ? oldest.tiered : oldest.copied;
             if (!arrivals.empty()) time = std::min(time, arrivals.front().second);
         }
         if (slice.is_over()) co_await slice.yield();

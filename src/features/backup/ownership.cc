@@ -218,7 +218,18 @@ Task<Result<std::string>> Ownership::find_mismatch(broker::StoreUse use, bool ha
         CO_TRY(has_segment, co_await exists(recorded->manifest));
     }
     if (has_segment) co_return std::string();
+    CO_TRY(const bool is_explained, co_await was_reclaimed_after(use.newest->segment.event_time));
+    if (is_explained) co_return std::string();
     co_return has_backup ? "may be a copy of this cluster's store, since it lacks " + key : empty;
+}
+
+Task<Result<bool>> Ownership::was_reclaimed_after(WallTime time) {
+    CO_TRY(const auto owner, co_await store_.read_owner());
+    if (!owner) co_return false;
+    CO_TRY(const auto minutes,
+           co_await remote::read_restore_marks(store_, *owner, remote::RestoreMark::reclaimed));
+    co_return !minutes.empty() &&
+        std::chrono::minutes(*minutes.rbegin()) > std::chrono::milliseconds(time.value());
 }
 
 Task<Result<bool>> Ownership::exists(std::string key) {

@@ -46,6 +46,8 @@ private:
     Task<Status> refuse(std::string mismatch);
     /// What the store lacks to be this cluster's; empty if nothing.
     Task<Result<std::string>> find_mismatch(broker::StoreUse use, bool has_backup);
+    /// Then another cluster may have deleted a segment of that time.
+    Task<Result<bool>> was_reclaimed_after(WallTime time);
     Task<Result<bool>> exists(std::string key);
 
     const broker::Services services_;

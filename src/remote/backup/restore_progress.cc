@@ -13,8 +13,8 @@ namespace ottla::remote {
 namespace {
 
 constexpr const char* kRestoresFolder = ".ottla/restores/";
-constexpr std::array<const char*, 4> kRestoreMarkNames = {"brokers-", "restored-", "forced-",
-                                                          "voter-"};
+constexpr std::array<const char*, 5> kRestoreMarkNames = {"brokers-", "restored-", "forced-",
+                                                          "voter-", "reclaimed-"};
 
 std::string folder_of_restore(const StoreOwner& restore) {
     return kRestoresFolder + owner_key(restore).substr(std::string_view(kOwnerFolder).size()) + '/';

@@ -22,6 +22,8 @@ enum class RestoreMark : uint8_t {
     restored,  ///< this and the next two: with a node id
     forced,
     voter,  ///< it is the only voter of the new quorum
+    /// With the next minute since 1970: `--reclaim` has made this owner, so it may lack earlier segments.
+    reclaimed,
 };
 
 std::string restore_mark_key(const StoreOwner& restore, RestoreMark mark, int32_t number);
