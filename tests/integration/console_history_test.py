@@ -43,8 +43,12 @@ class Restarts(unittest.TestCase):
         before, of_topic = history(node), samples(history(node, topic="t"), "produced")
         self.assertTrue(any(samples(before, "requests").values()))
         self.assertEqual(set(samples(before, "brokers").values()), {1})
+        for retention in (1, 2):  # The stop comes before the second change would be looked at.
+            cli(node, "config", "alter", "topic", "gone", "--set", f"retention.ms={retention}")
         node.restart("stop")
         wait_until(lambda: texts(node).count("Broker 1 started") == 2)
+        changes = [event for event in Console(node.admin).call("Events", HOUR) if event["kind"] == "setting"]
+        self.assertTrue(changes[-1]["values"].endswith("→ 2"), changes)
         cli(node, "topic", "delete", "gone")
         wait_until(lambda: b"Topic gone was deleted" in file_of(node).read_bytes())
         node.restart("kill")

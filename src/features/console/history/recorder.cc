@@ -230,10 +230,12 @@ Task<> Recorder::record_events() {
     const std::vector<std::string> sensitive =
         frontend_.services().node.settings.list(setting::kOttlaSensitiveSettings);
     metadata::ImagePtr seen = view.image_pointer();
-    while (!background_.is_stopped()) {
+    // Once more after the stop, because only this broker knows the authors of its last changes.
+    for (bool is_last = false; !is_last;) {
         if (seen == view.image_pointer())
             (void)co_await background_.wait(metadata_changed_,
                                             frontend_.runtime().now() + std::chrono::hours(1));
+        is_last = background_.is_stopped();
         const metadata::ImagePtr image = view.image_pointer();
         const WallTime now = frontend_.runtime().wall_time();
         // This may be the last owner of many topics.
