@@ -21,7 +21,8 @@ const SAMPLE_SECONDS = 5;
  */
 export function isIncomplete(counts) {
   const present = counts.filter((count) => count !== null);
-  return present.length === 0 || present.some((count = 0) => count > present.length || !Number.isInteger(count));
+  if (present.every((count) => count === undefined)) return present.length < Math.max(counts.length, 1);
+  return present.some((count = 0) => count > present.length || !Number.isInteger(count));
 }
 
 /**

@@ -269,9 +269,10 @@ export function topicHistory(page, topic) {
   return historyCharts(page, THROUGHPUT, {
     params: { topic },
     draw: (parts, [name, title], frame) => {
-      const total = { label: title, color: 0, values: totals(parts, [name], frame.times), isSum: true };
       // Where the total is unknown, the brokers' lines show what is known.
       const known = parts.filter(({ result }) => frame.unknown.includes(true) && result.series[name]);
+      const label = known.length > 0 ? "Total" : title;
+      const total = { label, color: 0, values: totals(parts, [name], frame.times), isSum: true };
       return [frame, [total, ...brokerLines(known, name, frame.times)]];
     },
     absent,
