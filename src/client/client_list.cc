@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <set>
 #include <tuple>
@@ -52,6 +53,23 @@ void add_client(ListedClient& sum, const ListedClient& row) {
     sum.topics.resize(std::min(sum.topics.size(), kMaxListedTopics));
 }
 
+/// A shard or a broker that has seen only a few of a client's short-lived ids lists them one by one.
+void rename_changing_ids(std::vector<ListedClient>& rows) {
+    std::set<std::tuple<std::string, std::string, std::string>, std::less<>> sources;
+    for (const ListedClient& row : rows) {
+        if (row.id_count > 0) sources.emplace(row.principal, row.host, row.software);
+    }
+    for (ListedClient& row : rows) {
+        const bool is_short_lived =
+            std::chrono::milliseconds(row.age_ms - row.idle_ms) < kShortLife;
+        if (row.id_count > 0 || !is_short_lived ||
+            !sources.contains(std::tie(row.principal, row.host, row.software)))
+            continue;
+        row.id_count = 1;
+        row.sample_id = std::exchange(row.client_id, kChangingIds);
+    }
+}
+
 Task<Result<protocol::DescribeClusterResponse>> request_clients(
     Client& client, BrokerId broker, protocol::DescribeClusterRequest request, Instant deadline) {
     CO_TRY(Connection* const connection, co_await client.broker(broker, deadline));
@@ -71,6 +89,7 @@ std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows) {
         if (row.cpu_percent > 0) continue;
         row.cpu_percent = Work{row.request_rate, row.produce_rate, row.consume_rate}.cpu_percent();
     }
+    rename_changing_ids(rows);
     std::ranges::sort(rows, {}, identity_of);
     std::vector<ListedClient> merged;
     for (ListedClient& row : rows) {

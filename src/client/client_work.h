@@ -4,14 +4,18 @@
 // pure
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
 namespace ottla::client {
 
-inline constexpr uint64_t kConnectionNs = 100'000;
+/// A client id is short-lived until it sends a request this long after its first one.
+inline constexpr std::chrono::seconds kShortLife{2};
+
+inline constexpr uint64_t kConnectionNs = 150'000;
 inline constexpr uint64_t kTlsConnectionNs = 1'000'000;
 /// A byte that is not a record, so that it is decoded or encoded field by field.
-inline constexpr uint64_t kMessageByteNs = 10;
+inline constexpr uint64_t kMessageByteNs = 25;
 
 /// Counts, or rates.
 struct Work {
@@ -22,7 +26,7 @@ struct Work {
     double other_ns = 0;
 
     [[nodiscard]] constexpr double nanoseconds() const {
-        return (20'000 * requests) + produced_bytes + (consumed_bytes / 2) + other_ns;
+        return (30'000 * requests) + (3 * produced_bytes) + (consumed_bytes / 2) + other_ns;
     }
     /// Of one core, if these are rates per second.
     [[nodiscard]] constexpr double cpu_percent() const { return nanoseconds() / 1e7; }

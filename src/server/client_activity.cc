@@ -131,7 +131,7 @@ uint64_t ClientActivity::count_request(uint64_t connection_hash,
                                        Instant now) {
     Client* client = clients_.find(key_of(connection_hash, name.client_id));
     if (client == nullptr) client = &add_client(connection_hash, name, now);
-    if (client->source != 0 && now - client->counts.first_at() >= kShortLife) {
+    if (client->source != 0 && now - client->counts.first_at() >= client::kShortLife) {
         Client* const source = source_of(*client);
         if (source != nullptr && source->short_lived_ids > 0) --source->short_lived_ids;
         client->source = 0;

@@ -89,9 +89,7 @@ public:
     static constexpr size_t kMaxNameBytes = 256;
     /// An entry that has been idle for longer is not listed.
     static constexpr Duration kRetention = std::chrono::minutes(15);
-    /// An id is short-lived until it sends a request this long after its first one.
-    static constexpr Duration kShortLife = std::chrono::seconds(2);
-    /// From this many short-lived ids on, their source is listed instead.
+    /// From this many short-lived ids (client::kShortLife) on, their source is listed instead.
     static constexpr uint64_t kManyIds = 32;
     /// Session::activity_hash after only the first ApiVersions request.
     static constexpr uint64_t kGreeted = 2;

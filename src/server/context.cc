@@ -35,6 +35,8 @@ void Context::count_request() {
         if (version() <= api.max_version) session.activity_hash = ClientActivity::kGreeted;
         return;
     }
+    // Followers repeat it to keep their connections alive.
+    if (is_greeting && session.software_name == "ottla") return;
     const ClientName name{session.identity, client_id(), session.peer.host, session.software_name,
                           session.software_version};
     uint64_t hash = session.activity_hash;

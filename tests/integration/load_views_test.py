@@ -62,6 +62,7 @@ class Clients(unittest.TestCase):
         self.assertNotRegex(table.stdout, b"\x1b")
         self.assertEqual(cli(node, "client", "list", "--topic", "none", check=False).returncode, 1)
         client = self.enterContext(contextlib.closing(Connection(node.port)))
+        client.call("ApiVersions", 3, {"client_software_name": "cron", "client_software_version": "1"})
         for number in range(3000):
             client.client_id = f"idle-{number}"
             client.call("Metadata", 1, {"topics": []})
@@ -101,6 +102,16 @@ class Clients(unittest.TestCase):
         listed = Console(node.admin).call("Clients")
         self.assertEqual(listed["cluster"]["ottlaClients"][0]["clientId"], "(changing ids)")
         self.assertEqual(listed["cluster"]["ottlaClients"][0]["idCount"], 400)
+
+    def test_a_loop_on_api_versions_counts_but_not_the_pings_of_followers(self):
+        node = self.enterContext(Node())
+        for software in ("probe", "ottla"):
+            with contextlib.closing(Connection(node.port)) as client:
+                client.client_id = f"{software}-loop"
+                for _ in range(5):
+                    client.call("ApiVersions", 3, {"client_software_name": software, "client_software_version": "1"})
+        ids = [row["client_id"] for row in ask(node, "client", "list")]
+        self.assertEqual([one for one in ids if one.endswith("-loop")], ["probe-loop"])
 
     def test_a_normal_group_join_is_no_failure(self):
         node = self.enterContext(Node(*SMALL))

@@ -112,6 +112,18 @@ TEST(ClientActivity, ShortLivedIdsAreListedTogetherAndLastingOnesApart) {
     EXPECT_NEAR(sources[0]->counts.per_second(ClientActivity::kRequests, now), 1000, 10);
 }
 
+TEST(ClientList, TheFewShortLivedIdsOfOneShardJoinTheManyOfAnother) {
+    const std::string changing(client::kChangingIds);
+    const std::vector<client::ListedClient> merged = client::merge_clients(
+        {{.client_id = changing, .cpu_percent = 9, .id_count = 40},
+         {.client_id = "job-7", .age_ms = 5000, .idle_ms = 4900, .cpu_percent = 1},
+         {.client_id = "lasting", .age_ms = 5000, .cpu_percent = 2},
+         {.client_id = "elsewhere", .host = "other", .cpu_percent = 1}});
+    ASSERT_EQ(merged.size(), 3U);
+    EXPECT_EQ(merged[0].id_count, 41);
+    EXPECT_EQ(merged[0].cpu_percent, 10);
+}
+
 TEST(ClientList, RanksByWorkAlsoWithABrokerThatSendsOnlyRates) {
     const std::vector<client::ListedClient> rows{
         {.client_id = "producer", .produce_rate = 1e6, .request_rate = 20},
