@@ -29,6 +29,10 @@ namespace ottla::admin {
 
 namespace {
 
+constexpr std::string_view kOfflinePartitions = "ottla_cluster_offline_partitions";
+constexpr std::string_view kOfflinePartitionsHelp =
+    "Partitions without a working leader; NaN without a controller.";
+
 Task<Status> answer_at_all(ShardMonitor& there) {
     (void)there;
     co_return Status();
@@ -76,6 +80,8 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
             out.gauge(name, help, static_cast<double>(value));
         };
         gauge("ottla_leaders", "Partitions that this node leads.", view.leaders);
+        // These are added to the partitions that have no leader in the metadata.
+        gauge(kOfflinePartitions, kOfflinePartitionsHelp, view.offline_leaders);
         gauge("ottla_followers", "Partitions that this node follows.", view.followers);
         gauge("ottla_under_min_isr_partitions",
               "Partitions that this node leads whose ISR is below min.insync.replicas.",
@@ -303,8 +309,7 @@ void Admin::add_cluster(BrokerId active, const ClusterView& view, Exposition& ou
     gauge("ottla_cluster_topics", "Topics in the cluster.",
           static_cast<int64_t>(image.topics.size()));
     gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.total);
-    current("ottla_cluster_offline_partitions",
-            "Partitions without a leader; NaN without a controller.", cluster.offline.count);
+    current(kOfflinePartitions, kOfflinePartitionsHelp, cluster.offline.count);
     current("ottla_cluster_under_replicated_partitions",
             "Under-replicated partitions in the cluster; NaN without a controller.",
             cluster.under_replicated.count);

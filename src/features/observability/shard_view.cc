@@ -47,6 +47,7 @@ void count(const replication::Partition& partition,
     }
     ++view.leaders;
     const replication::Leadership& now = partition.leadership();
+    view.offline_leaders += log.is_offline() ? 1 : 0;
     count_isr(partition, image, view);
     if (now.replicas.size() < 2) return;
     for (const auto& follower : replicas.observe()) {

@@ -34,6 +34,8 @@ struct ShardView {
     int64_t at_min_isr = 0;
     int64_t under_replicated = 0;
     std::vector<ShortIsr> short_isrs;
+    /// Of those led here: the log has failed. A node that is alone has nobody to hand them to.
+    int64_t offline_leaders = 0;
     /// By follower: records that it lacks, in the worst of the partitions led here.
     std::map<BrokerId, int64_t> lag;
     /// By log directory.

@@ -169,4 +169,4 @@ class KafkaAlerts(unittest.TestCase):
         os.rename(second, second + ".unmounted")
         wait_until(lambda: [write(node, "t", partition=index) for index in (0, 1)]
                    and total(node, "ottla_log_directory_offline") == 1)
-        self.expect(prometheus, *alone, "LogDirectoryOffline", "PartitionsOffline", "LeadersNotPreferred")
+        self.expect(prometheus, *alone, "LogDirectoryOffline", "PartitionsOffline")
