@@ -478,7 +478,7 @@ class Runbooks(unittest.TestCase):
             wait_until(lambda: total(node, reached) > 0)
             recording.record()
             recording.expect("OttlaConnectionLimitReached")
-        wait_until(lambda: total(node, "ottla_connections") == 0)
+        wait_until(lambda: total(node, "ottla_connections{") == 0)
         cli(node, "config", "alter", "broker", "1", "--set", "max.connections.per.ip=100")
         for _ in range(5):
             self.enterContext(socket.create_connection(("127.0.0.1", node.port)))

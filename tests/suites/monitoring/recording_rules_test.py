@@ -13,11 +13,16 @@ from recording import RULES, Recording, total
 from wire import batch
 
 NAMES = RULES.with_name("kafka-names.yaml")
+RECORDED = set(re.findall("record: (.*)", NAMES.read_text(encoding="utf-8")))
+# A single node gets no requests on a controller listener.
+OF_A_QUORUM = {name for name in RECORDED if "raftchannel" in name}
 
 
 def exceed_quotas(node):
     """Each request has its own connection, which the earlier throttling does not pause."""
-    for request in (lambda client: client.produce("t", batch([bytes(1000)])), lambda client: client.fetch("t", 0, 0),
+    wanted = [{"topic": "t", "partitions": [{"partition": 0, "partition_max_bytes": 9999}]}]
+    for request in (lambda client: client.produce("t", batch([bytes(1000)])),
+                    lambda client: client.call("Fetch", 12, {"topics": wanted}),
                     lambda client: client.call("Metadata", 12, {"topics": None})):
         with contextlib.closing(Connection(node.port)) as client:
             client.client_id = "limited"
@@ -43,7 +48,7 @@ class RecordingRules(unittest.TestCase):
 
             recording = Recording(node, rule_files=[NAMES])
             recording.repeat(work, minutes=4)
-            recording.expect_series(*set(re.findall("record: (.*)", NAMES.read_text(encoding="utf-8"))))
+            recording.expect_series(*RECORDED - OF_A_QUORUM)
             for stage in ("total", "requestqueue", "local", "remote", "responsequeue", "responsesend"):
                 for request in ("Produce", "Fetch", "FetchConsumer"):
                     recording.expect_value(
@@ -61,6 +66,7 @@ class RecordingRules(unittest.TestCase):
                    and total(broker, 'ottla_response_duration_seconds_count{request="FetchFollower"}') > 0)
         recording = Recording(*cluster.nodes, rule_files=[NAMES])
         recording.record(2)
+        recording.expect_series(*OF_A_QUORUM)
         for name, instances in (("controller_kafkacontroller_activecontrollercount", "0"),
                                 ("controller_kafkacontroller_offlinepartitionscount", "0"),
                                 ("server_replicamanager_leadercount", "12"), ("server_kafkaserver_brokerstate", "12"),
@@ -68,8 +74,8 @@ class RecordingRules(unittest.TestCase):
                                 ('server_raftmetrics_current_state{current_state="observer"}', "12"),
                                 ('network_requestmetrics_requests_total{request="FetchFollower"}', "1")):
             recording.expect_value(f"count(kafka_{name})", len(instances))
-            recording.expect_value(f'count(kafka_{name} and on (instance) ottla_ready{{instance=~"[{instances}]"}})',
-                                   len(instances))
+            recording.expect_value(f'count(kafka_{name} and on (instance) '
+                                   f'ottla_quorum_epoch{{instance=~"[{instances}]"}})', len(instances))
         recording.verify()
 
     def test_partitions_beyond_the_named_ones_are_still_counted(self):
