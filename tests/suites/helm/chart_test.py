@@ -112,6 +112,10 @@ class Rendering(unittest.TestCase):
         self.assertIn(spec["endpoints"][0]["port"], [port["name"] for port in service["spec"]["ports"]])
         self.assertEqual(service["metadata"]["labels"][spec["jobLabel"]], "ottla")
 
+    def test_a_pod_keeps_its_instance_label_in_a_restart(self):
+        text = helm("template", "ottla", CHART, values={"serviceMonitor": {"enabled": True}}).stdout.decode()
+        self.assertRegex(text, r"__meta_kubernetes_pod_name\]\s+separator: /\s+targetLabel: instance\n")
+
     def test_the_recording_rules_are_installed_on_request(self):
         self.assertNotIn(b"PrometheusRule", helm("template", "ottla", CHART).stdout)
         text = helm("template", "ottla", CHART, values={"serviceMonitor": {"kafkaNames": True}}).stdout.decode()
