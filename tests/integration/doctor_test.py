@@ -240,9 +240,9 @@ class Cluster(unittest.TestCase):
 
             cli(cluster, "topic", "create", "safe")
             wait_until(lambda: set(states(cluster).values()) == {"good"})
-            wait_until(lambda: checks("warning") == (0, []))
+            wait_until(lambda: checks("warning") == (0, ["monitoring"]))
             cli(cluster, "topic", "create", "tight", "--replication-factor", "2")
-            wait_until(lambda: checks("warning") == (0, ["replication"]))
+            wait_until(lambda: checks("warning") == (0, ["monitoring", "replication"]))
             cluster.nodes[2].stop()
             wait_until(lambda: "replication" in checks("problem")[1])
 

@@ -214,7 +214,7 @@ class Restore(unittest.TestCase):
         flip_a_bit(max(self.store.glob(".ottla/packs/*"), key=lambda path: path.stat().st_size))
         self.assert_refused(node, "checksum mismatch", "--dry-run")
         self.assert_refused(node, "checksum mismatch")
-        with self.assertRaisesRegex(AssertionError, "no meta.properties"):
+        with self.assertRaisesRegex(AssertionError, "`ottla restore` was interrupted"):
             node.start()
         oldest, following, *_ = sorted(self.store.glob("events-*/0/*.log"))
         oldest.unlink()

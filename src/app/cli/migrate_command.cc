@@ -149,12 +149,11 @@ private:
         }
         add_if_any(State::warning, "brokers", fenced, "brokers are down, and were not examined",
                    "start them, or remove them with `ottla broker unregister`");
-        if (cluster.ottla_node_id < 0) {
-            add(State::warning, "monitoring",
-                "Ottla has no JMX, so alerts on Kafka's metrics go silent for a replaced node",
-                "scrape /metrics on admin.listener, and load docs/monitoring/kafka-names.yaml into "
-                "Prometheus");
-        }
+        // No request tells how the cluster is monitored, so this step is always shown.
+        add(State::warning, "monitoring",
+            "Ottla has no JMX, so alerts on Kafka's metrics go silent for a replaced node",
+            "scrape /metrics on admin.listener, and load docs/monitoring/kafka-names.yaml into "
+            "Prometheus");
         co_return Status();
     }
 
