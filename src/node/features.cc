@@ -70,8 +70,10 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& calls = shard.add<console::Calls>(frontend, health, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
-    shard.add<broker::Administration>(frontend, replicas, forwarded, calls, health, node)
-        .set_purges(purges);
+    auto& administration =
+        shard.add<broker::Administration>(frontend, replicas, forwarded, health, node);
+    administration.set_authors(calls);
+    administration.set_purges(purges);
     return {frontend, produce, remote_logs};
 }
 

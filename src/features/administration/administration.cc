@@ -27,7 +27,6 @@ Administration::Administration(const Services& services,
                                server::Frontend& frontend,
                                const ReplicaStatus& replicas,
                                ConsoleCallServer& console,
-                               ChangeAuthors& authors,
                                HealthReporter& health,
                                const NodeView& node)
     : Feature(services),
@@ -37,7 +36,6 @@ Administration::Administration(const Services& services,
       log_moves_(services.log_moves),
       replicas_(replicas),
       console_(console),
-      authors_(authors),
       health_(health),
       node_(node) {
     frontend.add_apis(*this, server::kDiscoveryApis);

@@ -24,7 +24,6 @@ public:
                    server::Frontend& frontend,
                    const ReplicaStatus& replicas,
                    ConsoleCallServer& console,
-                   ChangeAuthors& authors,
                    HealthReporter& health,
                    const NodeView& node);
 
@@ -34,7 +33,9 @@ public:
     [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
-    [[nodiscard]] ChangeAuthors& authors() const { return authors_; }
+    [[nodiscard]] ChangeAuthors& authors() const { return *authors_; }
+    /// Before the first request.
+    void set_authors(ChangeAuthors& authors) { authors_ = &authors; }
     [[nodiscard]] HealthReporter& health() const { return health_; }
     [[nodiscard]] const NodeView& node() const { return node_; }
     /// Null without a remote store.
@@ -48,9 +49,9 @@ private:
     RequestedMoves& log_moves_;
     const ReplicaStatus& replicas_;
     ConsoleCallServer& console_;
-    ChangeAuthors& authors_;
     HealthReporter& health_;
     const NodeView& node_;
+    ChangeAuthors* authors_ = nullptr;
     PurgeProgress* purges_ = nullptr;
 };
 

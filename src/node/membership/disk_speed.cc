@@ -35,6 +35,7 @@ constexpr int kSilenceDivisor = 4;
 constexpr Duration kMaxHold = 1024s;
 /// After so long without trouble, the next time is no relapse.
 constexpr Duration kRelapseTime = 30min;
+constexpr size_t kComparedIntervals = 6;
 constexpr size_t kLongSyncIntervals = 3;
 constexpr Duration kLongSyncTime = 30s;
 
@@ -50,6 +51,15 @@ bool DiskSpeed::has_long_syncs() const {
     return long_syncs_.size() == kLongSyncIntervals && time_ - long_syncs_.front() <= kLongSyncTime;
 }
 
+Duration DiskSpeed::compared_commit() const {
+    if (slowest_commits_.empty() || slowest_commits_.front() == Duration()) return {};
+    if (!is_slow()) return std::ranges::max(slowest_commits_);
+    const auto before = std::find_if(slowest_commits_.begin() + 1, slowest_commits_.end(),
+                                     [](Duration one) { return one > Duration(); });
+    const Duration last = slowest_commits_.front();
+    return before == slowest_commits_.end() ? last : std::min(last, *before);
+}
+
 void DiskSpeed::note_interval(storage::DiskActivity activity, Instant now, Duration own_delay) {
     time_ += kInterval;
     // A commit that ends in this interval may have met the delay of the interval before.
@@ -58,8 +68,9 @@ void DiskSpeed::note_interval(storage::DiskActivity activity, Instant now, Durat
     if (const Duration age = is_pending ? now - activity.pending_since : Duration();
         age >= long_commit())
         activity.add({.commits = 1, .commit_time = age, .slowest_commit = age});
-    slowest_commit_ = activity.slowest_commit;
-    if (slowest_commit_ > std::max(kLongSync, kOwnDelayFactor * delay)) {
+    slowest_commits_.push_front(activity.slowest_commit);
+    if (slowest_commits_.size() > kComparedIntervals) slowest_commits_.pop_back();
+    if (activity.slowest_commit > std::max(kLongSync, kOwnDelayFactor * delay)) {
         long_syncs_.push_back(time_);
         if (long_syncs_.size() > kLongSyncIntervals) long_syncs_.pop_front();
     }

@@ -36,8 +36,10 @@ public:
     /// The typical commit of its last slow interval; zero unless it is slow.
     [[nodiscard]] Duration slow_commit() const { return slow_commit_; }
     [[nodiscard]] Duration usual_commit() const { return usual_commit_; }
-    /// Of the last interval, with the one that is pending; zero if there was none.
-    [[nodiscard]] Duration slowest_commit() const { return slowest_commit_; }
+    /// What the controller compares, from the slowest commit of each interval; zero if the last had none. Stalls of
+    /// shared storage do not reach all brokers at the same moment. So a slow disk gives the shorter of its last
+    /// two, and any other disk the longest of the last three seconds.
+    [[nodiscard]] Duration compared_commit() const;
     /// Several commits of the last half minute took longer than kLongSync, for whatever reason.
     [[nodiscard]] bool has_long_syncs() const;
 
@@ -59,7 +61,8 @@ private:
     TestFaults faults_;
     Duration time_{};
     Duration last_delay_{};
-    Duration slowest_commit_{};
+    /// Of the last intervals, the newest first, with the commit that is pending. Zero without any.
+    std::deque<Duration> slowest_commits_;
     std::deque<Duration> long_syncs_;
 
     int64_t learned_commits_ = 0;

@@ -78,7 +78,7 @@ void SlowDiskWatch::end_interval(Duration own_delay) {
             services_.log.write(LogLevel::info,
                                 fmt::format("the disk of {} has recovered", directory));
         const controller::DiskSpeed one{disk.id, hands_over ? whole_ms(speed.slow_commit()) : 0,
-                                        whole_ms(speed.slowest_commit())};
+                                        whole_ms(speed.compared_commit())};
         if (disk.id != Uuid() && (one.slow_commit_ms > 0 || one.slowest_commit_ms > 0))
             report.push_back(one);
     }

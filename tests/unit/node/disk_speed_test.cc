@@ -52,6 +52,22 @@ TEST_F(DiskSpeedTest, BecomesSlowWithinTwoIntervalsAndRecoversAfterTheHoldTime) 
     }
 }
 
+TEST_F(DiskSpeedTest, OneIntervalMakesADiskNeitherFastNorSlowForTheComparison) {
+    run_quietly(10s, 2ms);
+    run_quietly(500ms, 200ms);
+    run_quietly(2s, 2ms);
+    EXPECT_EQ(speed_.compared_commit(), 200ms);
+    run_quietly(2s, 2ms);
+    EXPECT_EQ(speed_.compared_commit(), 2ms);
+
+    run_quietly(2s, 200ms);
+    EXPECT_EQ(speed_.compared_commit(), 200ms);
+    run_quietly(2s, 2ms);
+    run_quietly(500ms, 200ms);
+    ASSERT_TRUE(speed_.is_slow());
+    EXPECT_EQ(speed_.compared_commit(), 2ms);
+}
+
 TEST_F(DiskSpeedTest, ADiskThatStillCarriesItsLoadInLargeCommitsIsSlow) {
     run(10s, 1500us, 30'000'000);
     run(1500ms, 200ms, 30'000'000);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/printable.h"
 
@@ -42,26 +43,22 @@ std::vector<health::Condition> warnings_of(const std::map<std::string, const Sum
     constexpr size_t kMaxTextBytes = 1000;
     std::vector<health::Condition> warnings;
     size_t omitted = 0;
-    for (const auto& [mirror, summary] : summaries) omitted += summary->omitted;
-    for (const Severity severity :
-         {Severity::obstacle, Severity::loss, Severity::lag, Severity::note}) {
-        for (const auto& [mirror, summary] : summaries) {
-            for (const Finding& one : summary->shown) {
-                if (one.severity != severity) continue;
-                if (warnings.size() == kMaxWarnings) {
-                    ++omitted;
-                    continue;
-                }
-                warnings.push_back(
-                    {.kind = "mirror",
-                     .text =
-                         fmt::format("mirror {}: {}", mirror, printable(one.text, kMaxTextBytes)),
-                     .advice = one.cure.empty()
-                                   ? fmt::format("see `ottla mirror describe {}`", mirror)
-                                   : one.cure});
-            }
-        }
+    std::multimap<Severity, std::pair<std::string_view, const Finding*>> by_severity;
+    for (const auto& [mirror, summary] : summaries) {
+        omitted += summary->omitted;
+        for (const Finding& one : summary->shown)
+            by_severity.emplace(one.severity, std::pair(std::string_view(mirror), &one));
     }
+    for (const auto& [severity, found] : by_severity) {
+        if (warnings.size() == kMaxWarnings) break;
+        const auto& [mirror, one] = found;
+        warnings.push_back(
+            {.kind = "mirror",
+             .text = fmt::format("mirror {}: {}", mirror, printable(one->text, kMaxTextBytes)),
+             .advice = one->cure.empty() ? fmt::format("see `ottla mirror describe {}`", mirror)
+                                         : one->cure});
+    }
+    omitted += by_severity.size() - warnings.size();
     if (omitted > 0)
         warnings.push_back({.kind = "mirror",
                             .text = fmt::format("the mirrors have {} more finding(s)", omitted),
