@@ -83,7 +83,7 @@ public:
 
     void on_serving() override {
         if (remote::is_rehearsal(services_.metadata.image())) return;
-        packs_.emplace(runtime().random(), std::clamp(services_.node.memory.hot_tail_bytes / 32,
+        packs_.emplace(runtime().random(), std::clamp(services_.node.memory.remote_bytes / 16,
                                                       kMinPackBytes, kMaxPackBytes));
         background_.spawn(watch_for_clones());
         background_.spawn(follow_points());
