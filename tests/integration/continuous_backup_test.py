@@ -154,7 +154,8 @@ class ContinuousBackup(unittest.TestCase):
         self.assertEqual(list(self.store.glob("plain-*")), [])
 
     def test_of_a_tiered_topic_only_the_end_is_downloaded(self):
-        node = self.broker("ottla.backup.retention.ms=0")
+        # An object stays while the tail needs any of its records, so the log has to fill several.
+        node = self.broker(SMALL, "ottla.backup.retention.ms=0")
         create(node, "t", [*TOPICS["tiered"], "segment.bytes=1048576"])
         values = lines(0, 3500, 1000)
         produce(node, "t", values)
