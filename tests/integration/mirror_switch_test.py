@@ -2,6 +2,7 @@
 """What changes when clients switch to a mirror: its findings, and what the commands refuse or cure."""
 
 import contextlib
+import re
 import time
 import unittest
 
@@ -154,12 +155,17 @@ class Records(TwoSites):
                 node.overrides = [one for one in node.overrides if not one.startswith("default.replication.")]
             return cluster
 
+        def wait_for_topic(cluster):
+            wait_until(lambda: all(rows(node, "topic list") for node in cluster.nodes))
+
         source, copy = self.enterContext(LocalCluster()), self.enterContext(without_default())
         wait_until(lambda: len(rows(source, "broker list")) == len(rows(copy, "broker list")) == 3)
         do(source, "topic create two --replication-factor 2")
+        wait_for_topic(source)
         preview = said(self.west, f"mirror create m --source {source.address} --dry-run")
         self.assertIn("1 replica(s) here, and 2", preview)
         create(copy, source)
+        wait_for_topic(copy)
         self.assertEqual(len(rows(copy, "topic describe two")[0]["replica_ids"]), 2)
 
 
@@ -338,7 +344,7 @@ class LivingWithIt(TwoSites):
             do(self.east, f"produce {topic} --partition 1", "x\n")
         wait_until(lambda: partition(self.west, "awaited") and records(self.west, "awaited", "%v") == ["x"])
         wait_until(lambda: setting(self.west, "awaited", "segment.ms") == "99999")
-        self.assertRegex(notes(self.west), "used.: a local topic has this name")
+        wait_until(lambda: re.search("used.: a local topic has this name", notes(self.west)))
 
     def test_a_created_topic_with_too_many_partitions_is_replaced(self):
         self.west.overrides.append("num.partitions=3")

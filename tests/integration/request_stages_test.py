@@ -4,6 +4,7 @@
 It covers server/request_stages.
 """
 import contextlib
+import os
 import re
 import signal
 import time
@@ -39,6 +40,8 @@ class RequestStages(unittest.TestCase):
             before = times(leader, "Produce")
             follower.process.send_signal(signal.SIGSTOP)
             try:
+                # Its other threads run on until one of them has taken the signal.
+                os.waitpid(follower.process.pid, os.WUNTRACED)
                 client.send_produce("t", records(b"x"))
                 with contextlib.closing(Connection(leader.port)) as other:
                     wait_until(lambda: 'ottla_topic_log_end_offset{topic="t"} 2' in scrape(leader))
