@@ -116,18 +116,20 @@ class ContinuousBackup(unittest.TestCase):
         return outputs
 
     def has_in_store(self, text):
-        for folder, _, names in os.walk(self.store):
-            for name in names:
-                try:
-                    if text.encode() in pathlib.Path(folder, name).read_bytes():
-                        return True
-                except FileNotFoundError:
-                    return True  # It may have been renamed.
-        return False
+        while True:
+            paths = [pathlib.Path(folder, name) for folder, _, names in os.walk(self.store) for name in names]
+            # A file that has vanished may have been renamed, so the search starts again.
+            with contextlib.suppress(FileNotFoundError):
+                return any(text.encode() in path.read_bytes() for path in paths)
 
     def objects_of_topics(self):
         packs = (self.store / ".ottla/packs").iterdir()
         return sorted(path for path in packs if path.suffix not in (".shared", ".metadata", ".tmp"))
+
+    def bytes_of_topics(self):
+        while True:
+            with contextlib.suppress(FileNotFoundError):
+                return sum(path.stat().st_size for path in self.objects_of_topics())
 
     def restored_end(self, node, topic):
         report = report_of(restore(node, "--dry-run", "--rehearse", "--at", "now", check=False))
@@ -161,7 +163,7 @@ class ContinuousBackup(unittest.TestCase):
         produce(node, "t", values)
         wait_for_backup(node, "t")
         wait_until(lambda: len(list(self.store.glob("t-*/0/*.rsm-manifest"))) >= 3)
-        wait_until(lambda: sum(path.stat().st_size for path in self.objects_of_topics()) < 3_000_000)
+        wait_until(lambda: self.bytes_of_topics() < 3_000_000)
         lose_disks(node)
         restore(node, "--force")
         node.start()
@@ -190,14 +192,21 @@ class ContinuousBackup(unittest.TestCase):
         self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
         produce(cluster, "output", ["new"])
         wait_for_backup(cluster, "output")
+        self.assertEqual(self.rehearsed_offsets("--at", self.time_of_first_point()), {"app": 1, "plain": 3, "new": 0})
         self.restore_all(cluster)
         self.assertEqual(consume(cluster, "output"), ["A", "new"])
         self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
 
-    def rehearsed_offsets(self):
+    def time_of_first_point(self):
+        """Of the cluster that has the store now."""
+        names = sorted(path.stem.split("-") for path in self.store.glob(".ottla/points/*.point"))
+        time_ms = next(int(name[2]) for name in names if name[0] == names[-1][0])
+        return time.strftime(f"%Y-%m-%dT%H:%M:%S.{time_ms % 1000:03}Z", time.gmtime(time_ms // 1000))
+
+    def rehearsed_offsets(self, *options):
         with tempfile.TemporaryDirectory() as directory:
             drill = Broker(self.setting, *CONTINUOUS, directory=directory)
-            if restore(drill, "--rehearse", check=False).returncode != 0:
+            if restore(drill, "--rehearse", *options, check=False).returncode != 0:
                 return None
             with drill:
                 return committed_offsets(drill)

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/growing_buffer.h"
 #include "config/internal_topic_names.h"
 #include "protocol/coordinator_record.h"
 #include "protocol/group_records.h"
@@ -140,11 +141,20 @@ Status note_share_states(RestorePlan& plan, const Buffer& batches) {
 PositionRewriter::PositionRewriter(const RestorePlan& plan, std::string_view topic, Codecs& codecs)
     : plan_(plan), is_share_state_(topic == broker::kShareStateTopic), codecs_(codecs) {}
 
-Result<Buffer> PositionRewriter::rewrite(const BatchView& batch) { return rewrite(batch, false); }
+Result<Buffer> PositionRewriter::rewrite_all(const Buffer& batches,
+                                             std::optional<Offset> later_from) {
+    GrowingBuffer out;
+    for (BatchCursor cursor(batches.span()); cursor.next() == BatchStep::batch;) {
+        const BatchView& batch = cursor.batch();
+        if (batch.record_count() == 0 || batch.base_offset() < later_from) continue;
+        TRY(const Buffer kept, rewrite(batch, later_from.has_value()));
+        out.append(kept.span());
+    }
+    return out.take();
+}
 
-Result<Buffer> PositionRewriter::withhold(const BatchView& batch) { return rewrite(batch, true); }
-
-Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_withheld) {
+Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_later) {
+    const bool is_withheld = is_later && batch.is_transactional();
     TRY(const auto plain, codecs_.records_of(batch, kMaxStoredBatchBytes));
     BatchBuilder builder(
         codecs_, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -24,16 +25,16 @@ public:
     PositionRewriter(const RestorePlan& plan, std::string_view topic, Codecs& codecs);
 
     /// The batch that replaces `batch`, within the same offsets. It may be empty.
-    Result<Buffer> rewrite(const BatchView& batch);
-    /// For commits whose output the backup may lack (offset_barrier.h). One is dropped if its group has an earlier
-    /// offset there. Otherwise it becomes the log start, since a group without an offset may start at the end.
-    Result<Buffer> withhold(const BatchView& batch);
+    /// `is_later`: it lies behind the safe part, so the backup may lack the output of a transaction's commit
+    /// (offset_barrier.h). Such a commit is dropped if its group has an earlier offset there. Otherwise it becomes the
+    /// log start, since a group without an offset may start at the end.
+    Result<Buffer> rewrite(const BatchView& batch, bool is_later);
+    /// The same for all of these batches, or only for those from `later_from` on.
+    Result<Buffer> rewrite_all(const Buffer& batches, std::optional<Offset> later_from);
 
 private:
     /// A group, a topic and a partition.
     using CommitKey = std::tuple<std::string, std::string, int32_t>;
-
-    Result<Buffer> rewrite(const BatchView& batch, bool is_withheld);
 
     const RestorePlan& plan_;
     const bool is_share_state_;

@@ -235,8 +235,7 @@ Task<Status> LogRestorer::append_copied(const RestoredPartition& partition,
         Buffer kept = batches.slice(cursor.position(), batch.size());
         if (topic == metadata::kSchemasTopic) CO_TRY_STATUS(schema_ids_.note(batch, codecs_));
         if (has_positions && batch.record_count() > 0) {
-            const bool is_withheld = later_from && batch.is_transactional();
-            CO_TRY(kept, is_withheld ? positions.withhold(batch) : positions.rewrite(batch));
+            CO_TRY(kept, positions.rewrite(batch, later_from.has_value()));
         }
         // The first segment must begin at the log start, or consumers there would be out of range.
         if (!kept.empty() && !log.end() && out.size() == 0 && batch.base_offset() > start)

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/restore/group_positions.h"
 #include "app/restore/running_brokers.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
@@ -18,7 +19,6 @@
 #include "node/quorum/lost_metadata.h"
 #include "ottla/fan_out.h"
 #include "remote/backup/log_tail.h"
-#include "remote/backup/packs.h"
 #include "remote/backup/restore_progress.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
@@ -203,6 +203,37 @@ Task<Status> StoreTakeover::check_first_voter() {
     co_return Status();
 }
 
+/// Behind the safe part of `__consumer_offsets`, the restore rewrites the commits (offset_barrier.h). The stored
+/// extents do not have that result, so it gets new ones.
+Task<Status> StoreTakeover::add_later_commits(const RestoredPartition& partition,
+                                              remote::PartitionBackup& backup,
+                                              remote::PackWriter& packs) {
+    Codecs codecs;
+    PositionRewriter positions(plan_, partition.name.topic, codecs);
+    // The safe part is read only to learn which groups have an offset.
+    for (const bool is_later : {false, true}) {
+        for (const remote::Extent& stored : is_later ? partition.records : partition.head.extents) {
+            const Result<Buffer> batches = co_await store_.read_extent(stored);
+            if (!batches) {
+                CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
+                continue;
+            }
+            const auto from = is_later ? std::optional(partition.head.end) : std::nullopt;
+            CO_TRY(const Buffer rewritten, positions.rewrite_all(*batches, from));
+            if (!is_later || rewritten.empty()) continue;
+            remote::Extent& extent = backup.extents.emplace_back(
+                packs.add(partition.name.topic_id, rewritten, owner_.generation, plan_.time));
+            extent.hash = remote::content_hash(rewritten);
+            extent.end = stored.end;
+            if (packs.is_full()) CO_TRY_STATUS(co_await packs.flush(store_));
+        }
+    }
+    backup.end = partition.end();
+    backup.last_epoch = partition.stored->last_epoch;
+    backup.written = partition.stored->written;
+    co_return Status();
+}
+
 /// So the first point of the new cluster is whole before its leaders have copied anything. Every node writes the same.
 Task<Status> StoreTakeover::write_first_report() {
     using Kind = remote::PartitionBackup::Kind;
@@ -220,6 +251,8 @@ Task<Status> StoreTakeover::write_first_report() {
         }
         backup.history_start = WallTime{std::max(plan_.time, plan_.last_upload).value() + 1};
         if (!partition.is_copy()) backup.extents.clear();
+        if (partition.is_copy() && !partition.records.empty())
+            CO_TRY_STATUS(co_await add_later_commits(partition, backup, packs));
         if (!partition.segments.empty()) {
             const Buffer list = remote::encode_segment_list(partition.segments);
             remote::Extent& extent = backup.extents.emplace_back(

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "app/restore/restore_node.h"
+#include "remote/backup/packs.h"
 
 namespace ottla::app::restore {
 
@@ -35,6 +36,9 @@ private:
     Task<Status> check_is_down(const metadata::Broker& broker);
     Task<Status> check_first_voter();
     Task<Status> write_first_report();
+    Task<Status> add_later_commits(const RestoredPartition& partition,
+                                   remote::PartitionBackup& backup,
+                                   remote::PackWriter& packs);
 
     const Ports ports_;
     RestoreContext& context_;
