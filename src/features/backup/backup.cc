@@ -289,6 +289,7 @@ private:
             co_await publish_point(generation);
         }
         CO_TRY(const controller::ClusterTime time, co_await cluster_time());
+        const Instant measured = runtime().now();
         const bool is_due = !point_ || std::abs(time.agreed.value() - point_->name.time.value()) >=
                                            every.idle.count();
         if (is_due && !expects_point_since_) expects_point_since_ = now;
@@ -307,7 +308,7 @@ private:
             CO_TRY_STATUS(co_await writer_->read_reports(time.earliest.value_or(WallTime{0})));
             next_poll_ = now + every.poll;
         }
-        co_return co_await writer_->update(is_due, may_delete_, clock_correction_ms_);
+        co_return co_await writer_->update(is_due, may_delete_, time.agreed, measured);
     }
 
     /// A broker before this one may lack the store, or have a wrong one.

@@ -231,7 +231,7 @@ Task<Status> PointWriter::hold(remote::BackupName point, remote::BackupLoss loss
     co_return Status();
 }
 
-Task<Status> PointWriter::update(bool is_due, bool may_purge, int64_t clock_correction_ms) {
+Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Instant measured) {
     if (std::exchange(may_purge_, may_purge) != may_purge) has_changes_ = true;
     Runtime& runtime = store_.runtime();
     if (runtime.now() < next_update_) co_return Status();
@@ -259,9 +259,9 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, int64_t clock_corr
         CO_TRY(const auto owner, co_await store_.read_owner());
         if (!owner || owner->id != next.point.owner) co_return fail(ErrorCode::would_block);
         auto& points = known_.list.points;
+        const int64_t elapsed_ms = (runtime.now() - measured) / std::chrono::milliseconds(1);
         next.point.name = {generation(), points.empty() ? 1 : points.rbegin()->first.serial + 1,
-                           WallTime{runtime.wall_time().value() + clock_correction_ms},
-                           writer_.writer};
+                           WallTime{time.value() + elapsed_ms}, writer_.writer};
         CHECK(!next.point.metadata.key.empty(), "a point is written after its metadata");
         CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
         point_records_ = records_;

@@ -40,7 +40,8 @@ public:
     /// `earliest`, here and below: what has expired goes by this time (controller/clocks.h).
     Task<Status> read_reports(WallTime earliest);
     /// `is_due`: write a point even if nothing has changed. `may_purge`: it may record new purges.
-    Task<Status> update(bool is_due, bool may_purge, int64_t clock_correction_ms);
+    /// `time`: the cluster's time at `measured`. This node's clock may step while the store is read.
+    Task<Status> update(bool is_due, bool may_purge, WallTime time, Instant measured);
     [[nodiscard]] bool is_collection_due() const {
         return !has_changes_ && store_.runtime().now() >= next_collection_;
     }
