@@ -322,6 +322,7 @@ Task<int> reaches(Ports ports, Endpoint listen_on, std::string dial) {
     const Instant deadline = ports.runtime.now() + seconds(5);
     auto client = co_await ports.transport.connect({dial, listener->local().port}, deadline);
     EXPECT_TRUE(client.has_value()) << client.error().detail;
+    if (!client) co_return 0;
     auto server = co_await listener->accept();
     EXPECT_EQ(server.value()->peer(), client.value()->local());
     co_return 0;
