@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -20,21 +21,28 @@
 namespace ottla::controller {
 namespace {
 
-/// Another broker's slowest commit is shorter than the slow disk's typical one by this factor, or all storage is slow.
+/// The commits of other brokers are shorter than the slow disk's by this factor, or all storage is slow.
 constexpr int64_t kMinSpeedRatio = 4;
 /// A broker's whole handover has 5 s.
 constexpr Duration kMaxWaitForSlowReplicas = std::chrono::seconds(3);
 
-bool has_faster_peer(const ElectionView& view, BrokerId owner, const DiskSpeed& slow) {
+/// Whether at least half of the other brokers that write have only much faster disks. One broker of many would not
+/// do, because on shared storage some broker is always lucky.
+bool has_faster_peers(const ElectionView& view, BrokerId owner, const DiskSpeed& slow) {
     if (view.faults.planted("slow-disk-without-peers")) return true;
     const auto is_faster = [&slow](const DiskSpeed& other) {
-        return other.slow_commit_ms == 0 && other.slowest_commit_ms > 0 &&
-               other.slowest_commit_ms * kMinSpeedRatio <= slow.slow_commit_ms;
+        return other.slow_commit_ms == 0 &&
+               other.slowest_commit_ms * kMinSpeedRatio <= slow.slowest_commit_ms;
     };
-    return std::ranges::any_of(view.image.brokers, [&](const auto& one) {
-        return one.first != owner && view.is_heard(one.first) &&
-               std::ranges::any_of(view.sessions->disk_speeds(*one.second), is_faster);
-    });
+    int peers = 0;
+    int faster_peers = 0;
+    for (const auto& [id, broker] : view.image.brokers) {
+        const std::span<const DiskSpeed> disks = view.sessions->disk_speeds(*broker);
+        if (id == owner || !view.is_heard(id) || disks.empty()) continue;
+        ++peers;
+        if (std::ranges::all_of(disks, is_faster)) ++faster_peers;
+    }
+    return peers > 0 && 2 * faster_peers >= peers;
 }
 
 std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& broker) {
@@ -47,10 +55,9 @@ std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& br
     }
     for (const DiskSpeed& disk : view.sessions->disk_speeds(broker)) {
         if (disk.slow_commit_ms <= 0 || std::ranges::count(broker.log_dirs, disk.id) == 0) continue;
-        // A disk that is recovering gets no new mark.
-        const bool is_slow_now = disk.slowest_commit_ms * kMinSpeedRatio > disk.slow_commit_ms;
+        // A disk that is recovering reports no commit to compare, and gets no new mark.
         if (view.slow_disks->has(broker.id, disk.id) ||
-            (is_slow_now && has_faster_peer(view, broker.id, disk)))
+            (disk.slowest_commit_ms > 0 && has_faster_peers(view, broker.id, disk)))
             wanted.insert(disk.id);
     }
     return wanted;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The active controller's part in taking slow disks out of the way of producers (docs/adr/0240).
 //
-//   mark       a broker reports a disk as slow, while a disk of another broker commits much faster
+//   mark       a broker reports a disk as slow, while half of the other brokers commit much faster
 //   hand over  the partitions that are led from a marked disk get another leader (elections.h). The leaders then take
 //              the slow replicas out of their ISRs, and back in when they are needed (replication/replica_set.h)
 //   unmark     the broker no longer reports the disk. It waits with that, longer after each relapse

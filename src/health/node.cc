@@ -105,7 +105,9 @@ std::vector<std::string> NodeState::why_not_ready() const {
     if (phase == Phase::starting) return {"the node is starting"};
     if (phase == Phase::stopping) return {"the node is stopping"};
     std::vector<std::string> reasons = address_problems;
-    if (active_controller == kNoBroker) reasons.emplace_back("there is no active controller");
+    if (active_controller == kNoBroker &&
+        std::ranges::none_of(disk_speeds, &DiskSpeed::has_caused_election))
+        reasons.emplace_back("there is no active controller");
     for (const Condition& condition : listener_conditions(*this)) reasons.push_back(condition.text);
     if (!is_broker) return reasons;
     if (is_fenced) reasons.emplace_back("the broker is fenced");

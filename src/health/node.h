@@ -47,6 +47,8 @@ struct DiskSpeed {
     int64_t usual_commit_ms = 0;
     /// Its syncs exceed the limit of the alert OttlaSyncsAreSlow, perhaps because it is busy.
     bool has_long_syncs = false;
+    /// This node has just resigned as the active controller because of this disk, on which it has yet to record the next one.
+    bool has_caused_election = false;
 };
 std::optional<Condition> judge_disk_speed(const DiskSpeed& disk);
 

@@ -98,7 +98,8 @@ ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclea
 ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes release-other-members
     ignore-delivery-limit drop-dead-letter tell-before-committed)
 ottla_finds_bugs(slow-disk commit-past-slow-member slow-disk-ignores-limits slow-disk-ignores-load
-    slow-disk-without-backoff slow-disk-without-peers slow-replica-stays-out stop-before-slow-replica)
+    slow-disk-without-backoff slow-disk-without-peers slow-disk-forgets-stalls slow-replica-stays-out
+    stop-before-slow-replica)
 ottla_finds_bugs(load balancer-follows-swings)
 ottla_finds_bugs(quorum-balancer repair-without-delay)
 ottla_finds_bugs(quorum-mixed deliver-compacted-offsets wait-for-adding-replicas)

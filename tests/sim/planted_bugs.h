@@ -201,6 +201,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"slow-disk-without-backoff", {"slow-disk"}, {"keeps changing"}},
     // The controller marks a slow disk although all others are slow too.
     {"slow-disk-without-peers", {"slow-disk"}, {"no disk is slower than its load"}},
+    // A disk that was stalled a few seconds ago counts as proof that storage is fast.
+    {"slow-disk-forgets-stalls", {"slow-disk"}, {"no disk is slower than its load"}},
     // A replica on a slow disk does not return to an ISR that needs it.
     {"slow-replica-stays-out",
      {"slow-disk"},

@@ -337,7 +337,13 @@ private:
             slow_down(*node, delay);
             wait(std::chrono::milliseconds(random_.below(20)));
         }
-        wait(8s);
+        wait(4s);
+        // Shared storage that is overloaded stalls now one broker and now another.
+        for (int round = 0; round < 6; ++round) {
+            for (const auto& node : cluster_.nodes) node->machine.disk().faults.slow_under.clear();
+            slow_down(broker(random_.below(5)), delay);
+            wait(std::chrono::milliseconds(random_.between(1'000, 4'000)));
+        }
     }
 
     void one_is_overloaded() {

@@ -35,7 +35,9 @@ constexpr int kSilenceDivisor = 4;
 constexpr Duration kMaxHold = 1024s;
 /// After so long without trouble, the next time is no relapse.
 constexpr Duration kRelapseTime = 30min;
-constexpr size_t kComparedIntervals = 6;
+/// For so many intervals a disk is no proof that storage is fast: after one long commit, and after a second of them.
+constexpr size_t kIntervalsAfterStall = 6;
+constexpr size_t kIntervalsAfterLastingStall = 60;
 constexpr size_t kLongSyncIntervals = 3;
 constexpr Duration kLongSyncTime = 30s;
 
@@ -51,13 +53,29 @@ bool DiskSpeed::has_long_syncs() const {
     return long_syncs_.size() == kLongSyncIntervals && time_ - long_syncs_.front() <= kLongSyncTime;
 }
 
+std::vector<Duration> DiskSpeed::lasting_commits() const {
+    std::vector<Duration> lasting;
+    Duration newer{};
+    for (const Interval& one : intervals_) {
+        if (one.mean_commit == Duration()) continue;
+        if (newer > Duration()) lasting.push_back(std::min(newer, one.mean_commit));
+        newer = one.mean_commit;
+    }
+    return lasting;
+}
+
 Duration DiskSpeed::compared_commit() const {
-    if (slowest_commits_.empty() || slowest_commits_.front() == Duration()) return {};
-    if (!is_slow()) return std::ranges::max(slowest_commits_);
-    const auto before = std::find_if(slowest_commits_.begin() + 1, slowest_commits_.end(),
-                                     [](Duration one) { return one > Duration(); });
-    const Duration last = slowest_commits_.front();
-    return before == slowest_commits_.end() ? last : std::min(last, *before);
+    if (intervals_.empty() || intervals_.front().mean_commit == Duration()) return {};
+    const std::vector<Duration> lasting = lasting_commits();
+    if (is_slow()) {
+        if (streak_.length < kMinStreak) return {};
+        return lasting.empty() ? intervals_.front().mean_commit : lasting.front();
+    }
+    Duration longest{};
+    for (size_t age = 0; age < std::min(intervals_.size(), kIntervalsAfterStall); ++age)
+        longest = std::max(longest, intervals_[age].slowest_commit);
+    if (lasting.empty() || faults_.planted("slow-disk-forgets-stalls")) return longest;
+    return std::max(longest, std::ranges::max(lasting));
 }
 
 void DiskSpeed::note_interval(storage::DiskActivity activity, Instant now, Duration own_delay) {
@@ -68,13 +86,13 @@ void DiskSpeed::note_interval(storage::DiskActivity activity, Instant now, Durat
     if (const Duration age = is_pending ? now - activity.pending_since : Duration();
         age >= long_commit())
         activity.add({.commits = 1, .commit_time = age, .slowest_commit = age});
-    slowest_commits_.push_front(activity.slowest_commit);
-    if (slowest_commits_.size() > kComparedIntervals) slowest_commits_.pop_back();
+    const Duration mean = activity.commit_time / std::max<int64_t>(activity.commits, 1);
+    intervals_.push_front({.slowest_commit = activity.slowest_commit, .mean_commit = mean});
+    if (intervals_.size() > kIntervalsAfterLastingStall) intervals_.pop_back();
     if (activity.slowest_commit > std::max(kLongSync, kOwnDelayFactor * delay)) {
         long_syncs_.push_back(time_);
         if (long_syncs_.size() > kLongSyncIntervals) long_syncs_.pop_front();
     }
-    const Duration mean = activity.commit_time / std::max<int64_t>(activity.commits, 1);
     const bool is_long = learned_commits_ >= kMinLearnedCommits && mean >= long_commit();
     const bool is_easy = activity.commits > 0 && mean <= long_commit() / kEasyCommitDivisor;
     const double rate =

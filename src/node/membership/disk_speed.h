@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <vector>
 
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
@@ -36,9 +37,10 @@ public:
     /// The typical commit of its last slow interval; zero unless it is slow.
     [[nodiscard]] Duration slow_commit() const { return slow_commit_; }
     [[nodiscard]] Duration usual_commit() const { return usual_commit_; }
-    /// What the controller compares, from the slowest commit of each interval; zero if the last had none. Stalls of
-    /// shared storage do not reach all brokers at the same moment. So a slow disk gives the shorter of its last
-    /// two, and any other disk the longest of the last three seconds.
+    /// What the controller compares; zero if the last interval had no commit. Stalls of shared storage do not reach all
+    /// brokers at the same moment, so every doubt counts against a difference. A slow disk gives the shorter mean of its
+    /// last two intervals, or zero unless these would make it slow again. Any other disk gives its slowest commit of the
+    /// last three seconds, or the longest mean that has lasted for two intervals in the last half minute.
     [[nodiscard]] Duration compared_commit() const;
     /// Several commits of the last half minute took longer than kLongSync, for whatever reason.
     [[nodiscard]] bool has_long_syncs() const;
@@ -52,6 +54,14 @@ private:
         double busy_seconds = 0;
     };
 
+    /// With the commit that is pending. Both are zero without any commit.
+    struct Interval {
+        Duration slowest_commit{};
+        Duration mean_commit{};
+    };
+
+    /// The shorter mean of each two consecutive intervals that had commits, the newest first.
+    [[nodiscard]] std::vector<Duration> lasting_commits() const;
     [[nodiscard]] Duration long_commit() const;
     [[nodiscard]] bool is_explained_by_load() const;
     void learn(const storage::DiskActivity& activity, Duration mean);
@@ -61,8 +71,8 @@ private:
     TestFaults faults_;
     Duration time_{};
     Duration last_delay_{};
-    /// Of the last intervals, the newest first, with the commit that is pending. Zero without any.
-    std::deque<Duration> slowest_commits_;
+    /// The newest is the first.
+    std::deque<Interval> intervals_;
     std::deque<Duration> long_syncs_;
 
     int64_t learned_commits_ = 0;

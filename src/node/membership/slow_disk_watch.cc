@@ -19,6 +19,8 @@ namespace {
 /// The other voters' disks may be just as slow, so the leadership does not go round for ever.
 constexpr int kMaxResignations = 3;
 constexpr Duration kResignationInterval = std::chrono::seconds(5);
+/// A node writes its quorum state up to three times before it follows the next controller, each in several steps.
+constexpr Duration kSlowElectionTime = std::chrono::seconds(15);
 /// A busy shard reports late, but not so late.
 constexpr int kMaxSilentIntervals = 120;
 
@@ -92,14 +94,15 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
     if (!disk.speed.is_slow()) resignations_ = 0;
     const Instant now = services_.ports.runtime.now();
     if (!disk.speed.is_slow() || !quorum_.is_active() || resignations_ == kMaxResignations ||
-        now < next_resignation_ || !quorum_.raft().is_replaceable(now))
+        (resigned_at_ && now < *resigned_at_ + kResignationInterval) ||
+        !quorum_.raft().is_replaceable(now))
         return;
     // A broker's disk can be compared with the others': without a mark they are all slow.
     const bool is_compared = services_.node.is_broker && disk.id != Uuid();
     if (is_compared && !metadata::SlowDisks(*quorum_.image()).has(services_.node.id, disk.id))
         return;
     ++resignations_;
-    next_resignation_ = now + kResignationInterval;
+    resigned_at_ = now;
     services_.log.write(
         LogLevel::warning,
         fmt::format("the disk of {} is slow: this node resigns as the active controller",
@@ -110,11 +113,15 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
 std::vector<health::DiskSpeed> SlowDiskWatch::speeds() const {
     std::vector<health::DiskSpeed> all;
     all.reserve(disks_.size());
+    const bool has_just_resigned =
+        resigned_at_ && services_.ports.runtime.now() < *resigned_at_ + kSlowElectionTime;
     for (const auto& [directory, disk] : disks_) {
-        all.push_back({.directory = directory,
-                       .slow_commit_ms = whole_ms(disk.speed.slow_commit()),
-                       .usual_commit_ms = whole_ms(disk.speed.usual_commit()),
-                       .has_long_syncs = disk.speed.has_long_syncs()});
+        all.push_back(
+            {.directory = directory,
+             .slow_commit_ms = whole_ms(disk.speed.slow_commit()),
+             .usual_commit_ms = whole_ms(disk.speed.usual_commit()),
+             .has_long_syncs = disk.speed.has_long_syncs(),
+             .has_caused_election = has_just_resigned && directory == metadata_directory_});
     }
     return all;
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,7 +52,7 @@ private:
     std::map<std::string, Disk> disks_;
     /// While the disk of the metadata log has been slow.
     int resignations_ = 0;
-    Instant next_resignation_;
+    std::optional<Instant> resigned_at_;
 };
 
 }  // namespace ottla::node

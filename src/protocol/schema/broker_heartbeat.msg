@@ -36,7 +36,7 @@ request
   ottla_disk_speeds        [OttlaDiskSpeed] tag 20005  # of the log directories that are slow or were just written to (ADR 240)
     id                uuid
     slow_commit_ms    int32  # the typical commit while the disk counts as slow; otherwise 0
-    slowest_commit_ms int32  # of the last half second, rounded up; 0 without commits
+    slowest_commit_ms int32  # what the controller compares (src/node/membership/disk_speed.h), rounded up; 0 without recent commits
 
 response
   throttle_time_ms int32

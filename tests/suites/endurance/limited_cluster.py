@@ -27,9 +27,6 @@ SETTINGS = {
     "ssl.keystore.type": "PEM",
     "ssl.keystore.location": "node.pem",
     "auto.create.topics.enable": "false",
-    # The nodes overload one shared disk, whose stalls can hit one of them for seconds. A handover for that would
-    # look like the replacement of a healthy controller, which this test forbids.
-    "ottla.slow.disk.handover.enable": "false",
     "producer.id.expiration.ms": PRODUCER_SECONDS * 1000,
     "log.cleaner.delete.retention.ms": TOMBSTONE_SECONDS * 1000,
     "transactional.id.expiration.ms": 120_000,

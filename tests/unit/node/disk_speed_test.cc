@@ -60,11 +60,28 @@ TEST_F(DiskSpeedTest, OneIntervalMakesADiskNeitherFastNorSlowForTheComparison) {
     run_quietly(2s, 2ms);
     EXPECT_EQ(speed_.compared_commit(), 2ms);
 
-    run_quietly(2s, 200ms);
-    EXPECT_EQ(speed_.compared_commit(), 200ms);
+    run_quietly(2s, 250ms);
+    EXPECT_EQ(speed_.compared_commit(), 250ms);
     run_quietly(2s, 2ms);
     run_quietly(500ms, 200ms);
     ASSERT_TRUE(speed_.is_slow());
+    EXPECT_EQ(speed_.compared_commit(), 0ms);
+}
+
+TEST_F(DiskSpeedTest, ASlowDiskIsComparedByItsCommitsOfNow) {
+    run_quietly(10s, 2ms);
+    run_quietly(2s, 250ms);
+    run_quietly(1s, 50ms);
+    EXPECT_EQ(speed_.compared_commit(), 50ms);
+}
+
+TEST_F(DiskSpeedTest, ADiskThatHasRecoveredIsNotFastForHalfAMinute) {
+    run_quietly(10s, 2ms);
+    run_quietly(1s, 250ms);
+    run_quietly(29s, 2ms);
+    ASSERT_FALSE(speed_.is_slow());
+    EXPECT_EQ(speed_.compared_commit(), 250ms);
+    run_quietly(1s, 2ms);
     EXPECT_EQ(speed_.compared_commit(), 2ms);
 }
 

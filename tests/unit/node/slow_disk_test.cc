@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A slow disk together with other features. The scenario `slow-disk` has the rest.
 #include "protocol/elect_leaders.h"
+#include "tests/unit/http/http_client.h"
 #include "tests/unit/node/cluster_world.h"
 
 namespace ottla::test {
@@ -84,6 +85,49 @@ TEST_F(SlowDisk, StaysOutThroughAnElectionOfTheController) {
     keep_writing(10s);
     EXPECT_EQ(partition().isr_nodes.size(), 2U);
     EXPECT_EQ(lines_with("no longer counts as slow"), 0);
+}
+
+TEST_F(SlowDisk, KeepsItsNodeReadyWhileThatResignsAsController) {
+    world_.network().faults.stall = 0;
+    ClusterWorld::SetUp();
+    const int32_t active = quorum().leader_id;
+    create("t", {kObserver, active, (active % 3) + 1});
+    keep_writing(3s);
+    disk(active).faults.slow_under = "/data";
+    for (const Duration end = world_.now() + 20s; world_.now() < end;) {
+        keep_writing(1ms);
+        const std::string request = "GET /health/ready HTTP/1.1\r\nConnection: close\r\n\r\n";
+        const auto response = run(converse(laptop_.ports(0), {host(active), 9644}, request, 5s));
+        ASSERT_TRUE(response.answer.starts_with("HTTP/1.1 200")) << response.answer;
+    }
+    EXPECT_NE(quorum().leader_id, active);
+}
+
+TEST_F(SlowDisk, IsNotTakenForAHungOneWhenItsNodeRecordsElections) {
+    start();
+    disk(kObserver).faults.slow_by = 700ms;
+    for (int round = 0; round < 3; ++round) {
+        const int32_t active = quorum().leader_id;
+        process(active).kill();
+        boot(active);
+        world_.run_for(5s);
+        keep_writing(20s);
+    }
+    EXPECT_EQ(lines_with("has not completed for"), 0);
+}
+
+TEST_F(SlowDisk, DoesNotMakeItsLeaderFeelCutOffWhileThereIsNoController) {
+    start();
+    process(2).kill();
+    world_.run_for(3s);
+    keep_writing(5s);
+    ASSERT_EQ(partition().isr_nodes, (Ids{1, kObserver}));
+    disk(kObserver).faults.slow_by = 900ms;
+    process(3).kill();
+    for (int i = 0; i < 20; ++i) {
+        ASSERT_EQ(write(1, "t", {"a"}), 0) << i;
+        world_.run_for(i * 50ms);
+    }
 }
 
 }  // namespace
