@@ -6,6 +6,7 @@
 
 #include "base/settings/topic.h"
 #include "controller/placement.h"
+#include "controller/slow_disks.h"
 #include "metadata/delta.h"
 #include "metadata/min_isr.h"
 #include "ottla/check.h"
@@ -77,6 +78,7 @@ bool vouches(const ElectionView& view, const metadata::Partition& partition, Bro
 
 /// Who is away, or whose directory is, leaves the ISR once somebody vouches for it: elections.h says why.
 void drop_absent(const ElectionView& view,
+                 const metadata::Topic& topic,
                  const metadata::Partition& partition,
                  std::vector<BrokerId>& isr) {
     const bool may_be_empty = view.image.keeps_eligible_replicas();
@@ -85,7 +87,9 @@ void drop_absent(const ElectionView& view,
     const auto is_sure = [&](BrokerId one) { return vouches(view, partition, one); };
     const bool all_away = std::ranges::none_of(isr, is_there);
     if (all_away ? !may_be_empty : std::ranges::none_of(isr, is_sure)) return;
-    std::erase_if(isr, [&](BrokerId one) { return !is_there(one); });
+    std::erase_if(isr, [&](BrokerId one) {
+        return !is_there(one) && (all_away || !stays_for_slow_replica(view, topic, partition, one));
+    });
 }
 
 /// Too few are left in sync: who was stays eligible until enough are in sync again.
@@ -240,7 +244,7 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     const metadata::Partition& partition,
     PartitionGoal goal) {
     const bool elr = view.image.keeps_eligible_replicas();
-    drop_absent(view, partition, goal.isr);
+    drop_absent(view, topic, partition, goal.isr);
     const int32_t min_isr = configured_min_isr(view, topic);
     const auto needed = static_cast<size_t>(metadata::effective_min_isr(partition, min_isr));
     finish_reassignment(static_cast<size_t>(min_isr), goal);

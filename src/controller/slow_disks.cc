@@ -141,4 +141,13 @@ bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stop
     return false;
 }
 
+bool stays_for_slow_replica(const ElectionView& view,
+                            const metadata::Topic& topic,
+                            const metadata::Partition& partition,
+                            BrokerId member) {
+    const metadata::Broker* const broker = view.image.broker(member);
+    return broker != nullptr && broker->in_controlled_shutdown && !broker->fenced &&
+           member != view.leaving && needs_slow_replica(view, topic, partition, member);
+}
+
 }  // namespace ottla::controller

@@ -23,5 +23,10 @@ std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view
 std::vector<protocol::MetadataRecord> move_slow_leaders(const ElectionView& view);
 /// `stopping` should keep its roles a little longer, because a replica on a slow disk has to take its place in an ISR.
 bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stopping);
+/// Meanwhile other changes of this partition leave `member` in the ISR. Only its own shutdown or fence removes it.
+bool stays_for_slow_replica(const ElectionView& view,
+                            const metadata::Topic& topic,
+                            const metadata::Partition& partition,
+                            BrokerId member);
 
 }  // namespace ottla::controller

@@ -110,6 +110,12 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
     quorum_.resign();
 }
 
+Duration SlowDiskWatch::metadata_commit() const {
+    const auto found = disks_.find(metadata_directory_);
+    if (found == disks_.end()) return {};
+    return std::max(found->second.speed.slow_commit(), found->second.speed.usual_commit());
+}
+
 std::vector<health::DiskSpeed> SlowDiskWatch::speeds() const {
     std::vector<health::DiskSpeed> all;
     all.reserve(disks_.size());

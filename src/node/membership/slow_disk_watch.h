@@ -30,6 +30,8 @@ public:
     /// `own_delay`: see DiskSpeed::note_interval.
     void end_interval(Duration own_delay);
     [[nodiscard]] std::vector<health::DiskSpeed> speeds() const;
+    /// How long a commit takes at present on the disk of the metadata log.
+    [[nodiscard]] Duration metadata_commit() const;
 
 private:
     struct Disk {

@@ -126,11 +126,15 @@ void StallWatch::check_shards() {
 
 void StallWatch::check_disks() {
     PendingWrite oldest{quorum_.writing_since(), metadata_directory_};
-    // A write of the metadata log has up to a dozen steps. While the journals on that disk commit, it is only slow.
+    // A write of the metadata log has many steps. It does not hang while these can explain its time, nor while the
+    // journals on that disk commit.
+    constexpr int kMaxSteps = 12;
     constexpr int kMaxExtraTimeouts = 3;
-    if (oldest.since != kNever)
-        oldest.since = std::clamp(metadata_disk_worked_at_, oldest.since,
-                                  oldest.since + (kMaxExtraTimeouts * disk_timeout_));
+    if (oldest.since != kNever) {
+        const Instant expected_end = oldest.since + (kMaxSteps * slow_disks_.metadata_commit());
+        oldest.since = std::min(std::max(metadata_disk_worked_at_, expected_end),
+                                oldest.since + (kMaxExtraTimeouts * disk_timeout_));
+    }
     for (const Probe& one : probes_) {
         // A stalled shard cannot report that its write has completed.
         if (one.sent != kNever && runtime_.now() - one.sent > DiskWatch::kTurn) continue;

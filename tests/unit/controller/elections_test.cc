@@ -8,11 +8,13 @@
 
 #include "base/uuid.h"
 #include "controller/placement.h"
+#include "metadata/extensions.h"
 
 namespace ottla::controller {
 namespace {
 
-metadata::MetadataImage brokers(const std::vector<int32_t>& live, const std::vector<int32_t>& fenced) {
+metadata::MetadataImage brokers(const std::vector<int32_t>& live,
+                                const std::vector<int32_t>& fenced) {
     metadata::MetadataImage image;
     const auto add = [&image](int32_t id, bool is_fenced) {
         auto broker = std::make_shared<metadata::Broker>();
@@ -30,9 +32,40 @@ struct Case {
     int32_t leader;
     int32_t leaving;
     int32_t coming;
-    int32_t expected_leader;  // -2: no change of leader
+    int32_t expected_leader;            // -2: no change of leader
     std::vector<int32_t> expected_isr;  // empty: no change
 };
+
+TEST(Elections, AStoppingBrokerThatWaitsForASlowReplicaLeavesOnlyByItsOwnShutdown) {
+    const BrokerId leader{1};
+    const BrokerId stopping{2};
+    const BrokerId slow{3};
+    metadata::MetadataImage image;
+    for (const BrokerId id : {leader, stopping, slow}) {
+        metadata::Broker broker{.id = id, .epoch = BrokerEpoch{5}, .log_dirs = {make_uuid(7, 8)}};
+        broker.fenced = false;
+        broker.in_controlled_shutdown = id == stopping;
+        broker.features[std::string(metadata::kOttlaVersion)] = {0, metadata::kSlowDisksLevel};
+        image.brokers = image.brokers.with(id, std::make_shared<const metadata::Broker>(broker));
+    }
+    image.configs = image.configs.with(
+        {metadata::ResourceType::topic, std::string(metadata::kSlowDisksResource)},
+        std::make_shared<const metadata::ConfigValues>(
+            metadata::ConfigValues{{to_string(make_uuid(7, 8)), "3,5"}}));
+    const metadata::SlowDisks marks(image);
+    metadata::Partition partition;
+    partition.replicas = {leader, stopping, slow};
+    partition.isr = {leader, stopping};
+    partition.leader = leader;
+    const auto change = [&](ElectionView view) {
+        return elect(view, {}, PartitionIndex{0}, partition);
+    };
+
+    EXPECT_FALSE(change({.image = image, .coming = leader, .slow_disks = &marks}));
+    EXPECT_EQ(change({.image = image, .leaving = stopping, .slow_disks = &marks}).value().isr,
+              std::vector{1});
+    EXPECT_EQ(change({.image = image, .coming = leader}).value().isr, std::vector{1});
+}
 
 TEST(Elections, FollowTheTable) {
     // Brokers 1-3 are live, 4 is fenced; replicas in order 1 2 3 4.
@@ -229,8 +262,8 @@ TEST(Placement, SpreadsLeadersAndFollowers) {
 
 TEST(Placement, EveryRackHasAReplicaBeforeOneHasTwo) {
     metadata::MetadataImage image = brokers({1, 2, 3, 4, 5}, {});
-    for (const auto& [id, rack] : std::map<int32_t, std::string>{
-             {1, "a"}, {2, "a"}, {3, "a"}, {4, "b"}, {5, "c"}}) {
+    for (const auto& [id, rack] :
+         std::map<int32_t, std::string>{{1, "a"}, {2, "a"}, {3, "a"}, {4, "b"}, {5, "c"}}) {
         auto broker = std::make_shared<metadata::Broker>(*image.broker(BrokerId{id}));
         broker->rack = rack;
         image.brokers = image.brokers.with(broker->id, broker);

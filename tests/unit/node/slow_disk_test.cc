@@ -103,15 +103,24 @@ TEST_F(SlowDisk, KeepsItsNodeReadyWhileThatResignsAsController) {
     EXPECT_NE(quorum().leader_id, active);
 }
 
-TEST_F(SlowDisk, IsNotTakenForAHungOneWhenItsNodeRecordsElections) {
-    start();
+TEST_F(SlowDisk, IsNotTakenForAHungOneWhenItsNodeRecordsAnElection) {
+    // One operation is within the timeout, and the several ones for the quorum's state are not.
+    start("ottla.disk.timeout.ms", "2000");
+    const int32_t active = quorum().leader_id;
     disk(kObserver).faults.slow_by = 700ms;
-    for (int round = 0; round < 3; ++round) {
-        const int32_t active = quorum().leader_id;
-        process(active).kill();
-        boot(active);
-        world_.run_for(5s);
-        keep_writing(20s);
+    keep_writing(3s);
+    const int32_t writer = active == 1 ? 2 : 1;
+    process(active).kill();
+    for (const Duration end = world_.now() + 20s; world_.now() < end;) {
+        // With acks=1, so that nothing waits for the slow node.
+        RawClient raw(laptop_.ports(0), {host(writer), 9092});
+        ASSERT_TRUE(run(raw.connect()));
+        auto request = produce_request(9, "t", {}, 0, batch_of({"a"}));
+        request.acks = 1;
+        request.timeout_ms = 100;
+        (void)ask(raw, 9, std::move(request));
+        raw.close();
+        world_.run_for(100ms);
     }
     EXPECT_EQ(lines_with("has not completed for"), 0);
 }
