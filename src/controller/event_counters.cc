@@ -19,8 +19,10 @@ void EventCounters::count(const metadata::MetadataImage& before,
                           const metadata::MetadataImage& after,
                           const metadata::MetadataChanges& changes) {
     for (const BrokerId id : changes.brokers) {
+        const metadata::Broker* const now = after.broker(id);
         const bool was_serving = before.is_alive(id) && !before.broker(id)->in_controlled_shutdown;
-        if (was_serving && after.broker(id) != nullptr && !after.is_alive(id)) fencings_.add();
+        if (was_serving && now != nullptr && now->fenced && !now->in_controlled_shutdown)
+            fencings_.add();
     }
     for (const metadata::TopicChange& change : changes.topics) {
         if (!change.before || !change.after) continue;

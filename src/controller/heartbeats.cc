@@ -75,13 +75,14 @@ bool Controller::lose(const metadata::Broker& broker,
 
 void Controller::shut_down(const metadata::Broker& broker,
                            Decision<BrokerHeartbeatResponse>& decision) const {
+    // Also for a broker that leads nothing, so that the metadata tells a clean stop from a failure.
+    if (!broker.fenced && !broker.in_controlled_shutdown) {
+        auto record = change_of(broker);
+        record.in_controlled_shutdown = kSet;
+        decision.records.emplace_back(std::move(record));
+    }
     const bool waits = !broker.fenced && awaits_slow_replicas(view(), broker);
     if (waits || (!broker.fenced && leads_any(image_, broker.id))) {
-        if (!broker.in_controlled_shutdown) {
-            auto record = change_of(broker);
-            record.in_controlled_shutdown = kSet;
-            decision.records.emplace_back(std::move(record));
-        }
         if (!waits) append_elections(view_of_leaving(broker.id), decision.records);
         return;
     }

@@ -46,6 +46,15 @@ TEST_F(BrokerNewsTest, AStopIsNoAlarm) {
                     "other brokers; it left the ISR of 1 partition(s)"});
 }
 
+TEST_F(BrokerNewsTest, TheStopOfABrokerThatLeadsNothingIsNoAlarmEither) {
+    join(1);
+    const int64_t two = join(2);
+    const auto decision = beat(2, two, false, true);
+    EXPECT_TRUE(decision.response.should_shut_down);
+    EXPECT_EQ(lines(decision.records), Lines{"broker 2 is in controlled shutdown"});
+    EXPECT_TRUE(controller.image().broker(BrokerId{2})->fenced);
+}
+
 TEST_F(BrokerNewsTest, AnUncleanElectionIsAnAlarm) {
     const int64_t one = join(1);
     const int64_t two = join(2);
