@@ -8,9 +8,14 @@ ErrorCode coordinator_error(ErrorCode why) {
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::not_enough_replicas:
         case ErrorCode::not_enough_replicas_after_append:
+        case ErrorCode::connection_refused:
+        case ErrorCode::connection_reset:
+        case ErrorCode::end_of_stream:
         case ErrorCode::request_timed_out: return ErrorCode::coordinator_not_available;
         case ErrorCode::not_leader_or_follower:
         case ErrorCode::fenced_leader_epoch:
+        // The broker stops, or closes the connection, while the request waits for its commit.
+        case ErrorCode::cancelled:
         case ErrorCode::io_error:
         case ErrorCode::no_space:
         case ErrorCode::kafka_storage_error: return ErrorCode::not_coordinator;

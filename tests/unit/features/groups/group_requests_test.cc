@@ -15,5 +15,10 @@ TEST(CoordinatorError, TroubleWithTheDiskSendsClientsToLookForTheCoordinator) {
     }
 }
 
+TEST(CoordinatorError, AWaitThatIsCutShortIsRetriable) {
+    EXPECT_EQ(coordinator_error(ErrorCode::cancelled), ErrorCode::not_coordinator);
+    EXPECT_EQ(coordinator_error(ErrorCode::connection_reset), ErrorCode::coordinator_not_available);
+}
+
 }  // namespace
 }  // namespace ottla::coordinator
