@@ -21,6 +21,12 @@ std::string counted(int64_t count, std::string_view noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
+/// "1 partition is", "2 partitions are"
+std::string partitions_with(const Tally& partitions, std::string_view one, std::string_view many) {
+    return fmt::format("{} {}", counted(partitions.count, "partition"),
+                       partitions.count == 1 ? one : many);
+}
+
 /// "Broker 3 is", "Brokers 2, 3 are"
 std::string subject(std::string_view noun, const Tally& ids) {
     const bool is_one = ids.count == 1;
@@ -45,7 +51,7 @@ Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
 Check check_leaders(const Tally& offline) {
     if (offline.count == 0) return {"leaders", Verdict::good, "every partition has a leader"};
     return {"leaders", Verdict::broken,
-            fmt::format("{} partitions have no leader: {}", offline.count, offline.text()),
+            partitions_with(offline, "has", "have") + " no leader: " + offline.text(),
             counted(offline.count, "partition") + " without a leader",
             "start a broker that has their replicas; `ottla topic elect-leaders --unclean` is the "
             "last resort, and loses records"};
@@ -61,7 +67,7 @@ Check check_replicas(const PartitionCounts& partitions) {
         return {"replicas", Verdict::good, why};
     }
     const std::string why =
-        fmt::format("{} partitions are under-replicated: {}", weak.count, weak.text());
+        partitions_with(weak, "is", "are") + " under-replicated: " + weak.text();
     if (rejecting.count == 0) {
         return {
             "replicas", Verdict::weak, why, counted(weak.count, "under-replicated partition"),
@@ -69,8 +75,8 @@ Check check_replicas(const PartitionCounts& partitions) {
             "check the followers' network and disks"};
     }
     return {"replicas", Verdict::broken,
-            fmt::format("{}; {} are below min.insync.replicas: {}", why, rejecting.count,
-                        rejecting.text()),
+            fmt::format("{}; {} {} below min.insync.replicas: {}", why, rejecting.count,
+                        rejecting.count == 1 ? "is" : "are", rejecting.text()),
             counted(rejecting.count, "partition") + " below min.insync.replicas",
             "bring the missing replicas back; until then, producers with acks=all get "
             "NOT_ENOUGH_REPLICAS"};
@@ -144,15 +150,14 @@ std::vector<Check> checks_without_controller(const ClusterState& state,
     if (const Tally& lost = state.partitions.without_reachable_leader; lost.count > 0) {
         leaders = {
             "leaders", Verdict::broken,
-            fmt::format("{} partitions have no leader that responds: {}", lost.count, lost.text()),
+            partitions_with(lost, "has", "have") + " no leader that responds: " + lost.text(),
             counted(lost.count, "partition") + " without a leader", advice};
     }
     if (const Tally& stalled = state.partitions.with_unreachable_isr_member; stalled.count > 0) {
         replicas = {
             "replicas", Verdict::broken,
-            fmt::format(
-                "{} partitions cannot commit, because a member of their ISR does not respond: {}",
-                stalled.count, stalled.text()),
+            fmt::format("{} cannot commit, because a member of the ISR does not respond: {}",
+                        counted(stalled.count, "partition"), stalled.text()),
             counted(stalled.count, "partition") + " cannot commit", advice};
     }
     const Check controller{"controller", Verdict::broken, std::move(why),

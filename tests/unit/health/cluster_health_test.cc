@@ -52,7 +52,7 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
     EXPECT_EQ(told(state, "replicas"),
               "weak: 5 partitions are under-replicated: t-0, t-1, t-2, ...");
     state.partitions.add("t", 5, {.has_leader = false, .replicas = 1});
-    EXPECT_EQ(told(state, "leaders"), "broken: 1 partitions have no leader: t-5");
+    EXPECT_EQ(told(state, "leaders"), "broken: 1 partition has no leader: t-5");
 }
 
 TEST(ClusterChecks, AMoveIsNoFaultAndHidesNone) {
@@ -63,9 +63,8 @@ TEST(ClusterChecks, AMoveIsNoFaultAndHidesNone) {
     state.partitions.add("u", 0, {.replicas = 2, .adding = 1, .in_sync = 1, .min_in_sync = 2});
     EXPECT_EQ(told(state, "replicas"), "good: all replicas are in sync; reassigning 2 partitions");
     state.partitions.add("t", 1, {.replicas = 3, .adding = 1, .in_sync = 1, .min_in_sync = 2});
-    EXPECT_EQ(
-        told(state, "replicas"),
-        "broken: 1 partitions are under-replicated: t-1; 1 are below min.insync.replicas: t-1");
+    EXPECT_EQ(told(state, "replicas"),
+              "broken: 1 partition is under-replicated: t-1; 1 is below min.insync.replicas: t-1");
 }
 
 TEST(ClusterChecks, ANodesFaultFailsACheckAndItsWarningDoesNot) {
@@ -105,7 +104,7 @@ TEST(ClusterChecks, WithoutAControllerNothingIsCalledGood) {
 
     survey.brokers[1].failure = "connection refused";
     state.partitions.add("t", 0, {.has_unreachable_leader = true});
-    EXPECT_EQ(told(state, "leaders"), "broken: 1 partitions have no leader that responds: t-0");
+    EXPECT_EQ(told(state, "leaders"), "broken: 1 partition has no leader that responds: t-0");
     EXPECT_EQ(told(state, "addresses"),
               "broken: broker 2 does not respond at its advertised address localhost:2 "
               "(connection refused)");
