@@ -36,13 +36,13 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} partitions are offline: they have no leader and cannot be read or written"
+          summary: "{{ $value }} partition(s) are offline: they have no leader and cannot be read or written"
       - alert: OttlaTooFewInSync
         expr: (max by (job) (ottla_cluster_under_min_isr_partitions) >= 0 or sum by (job) (ottla_under_min_isr_partitions)) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} partitions reject writes with acks=all: their ISR is below min.insync.replicas"
+          summary: "{{ $value }} partition(s) reject writes with acks=all: their ISR is below min.insync.replicas"
       - alert: OttlaDirectoryOffline
         expr: last_over_time(ottla_log_directory_offline[5m]) == 1
         labels: {severity: page}
@@ -67,7 +67,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} partitions are under-replicated"
+          summary: "{{ $value }} partition(s) are under-replicated"
       - alert: OttlaNotReady
         expr: last_over_time(ottla_ready[5m]) == 0
         for: 15m
@@ -194,13 +194,17 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: OttlaGroupFallsBehind
+        # The last two lines keep it firing while a new coordinator cannot be sure of the lag.
         expr: >
-          max by (job, group, topic) (max_over_time(ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[2m])) > 600
-          and max by (job, group, topic) (deriv(ottla_group_lag_seconds[10m])) > 0
+          max by (job, group, topic) (max_over_time(ottla_group_lag_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[2m])
+          or max_over_time(ottla_group_lag_min_seconds{group!~".+[.]redrive([.][a-z-]+)?"}[2m])) > 600
+          and max by (job, group, topic) (deriv(ottla_group_lag_seconds[10m]) or deriv(ottla_group_lag_min_seconds[10m])) > 0
+          or max by (job, group, topic) (max_over_time(ottla_group_lag_min_seconds[2m]))
+          and on (job, group, topic) ALERTS{alertname="OttlaGroupFallsBehind", alertstate="firing"}
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"
+          summary: "Group {{ $labels.group }} is at least {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"
       - alert: OttlaQueueLate
         expr: max by (job, group, topic) (max_over_time(ottla_share_late_seconds[1m])) >= 5
         for: 3m

@@ -20,6 +20,12 @@ client::ConnectionOptions end_offsets_client(const broker::PeerIdentity& identit
     return {.client_id = "ottla-metrics", .tls = identity.tls, .sasl = identity.sasl};
 }
 
+bool is_in_isr(const broker::Services& services, const broker::PartitionKey& key) {
+    const metadata::TopicPtr topic = services.metadata.image().topic(key.topic_id);
+    const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+    return partition != nullptr && partition->in_isr(services.node.id);
+}
+
 Task<Ends> local_ends(Frontend& frontend, EndOffsets::Keys wanted, EndOffsets::From from) {
     Ends ends;
     Slices slices;
@@ -27,7 +33,8 @@ Task<Ends> local_ends(Frontend& frontend, EndOffsets::Keys wanted, EndOffsets::F
         if (slices.is_over()) co_await frontend.runtime().yield();
         replication::Partition* const partition = frontend.services().partitions.find(key);
         if (partition == nullptr) continue;
-        if (from == EndOffsets::From::any_replica || partition->replicas().is_leading()) {
+        if (partition->replicas().is_leading() ||
+            (from == EndOffsets::From::in_sync_replica && is_in_isr(frontend.services(), key))) {
             ends.emplace_hint(ends.end(), key,
                               LogRange{partition->log().log_start(), partition->high_watermark()});
         }

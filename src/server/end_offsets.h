@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // EndOffsets: the log starts and high watermarks of any partitions, for computing lag. They come
-// from this node's replicas, or else from the leaders. A partition whose leader does not respond
+// from this node's in-sync replicas, or else from the leaders. A partition whose leader does not respond
 // within two seconds is left out. Belongs to one shard; close it before it is destroyed.
 #pragma once
 
@@ -21,7 +21,7 @@ public:
     using Epochs = std::map<broker::PartitionKey, LeaderEpoch>;
     using EpochEnds = std::map<broker::PartitionKey, Offset>;
     /// A follower's high watermark costs no request, but may be slightly behind.
-    enum class From : uint8_t { leader, any_replica };
+    enum class From : uint8_t { leader, in_sync_replica };
 
     EndOffsets(Frontend& frontend, From from);
 

@@ -144,8 +144,15 @@ def write_aged(node, seconds):
         return wire.produce(f"t{node.number}", batch([b"x"], timestamp=int((time.time() - seconds) * 1000)))[0]
 
 
+def ages(node, unit):
+    """By topic."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin}/metrics", timeout=60) as page:
+        found = re.findall(rf'(?m)^ottla_group_lag_{unit}{{.*topic="(.*)"}} (.*)', page.read().decode())
+    return {topic: float(age) for topic, age in found}
+
+
 class GroupLag(unittest.TestCase):
-    def test_its_age_is_known_at_the_first_scrape_of_a_coordinator(self):
+    def test_its_age_is_right_as_soon_as_a_coordinator_reports_it(self):
         with LocalCluster() as cluster:
             for leader, node in enumerate(cluster.nodes, 1):
                 with contextlib.closing(Connection(node.port)) as connection:
@@ -155,10 +162,35 @@ class GroupLag(unittest.TestCase):
                 wait_until(lambda node=node: write_aged(node, 9000) == 0)
                 self.assertEqual([write_aged(node, 800), write_aged(node, 0)], [0, 0])
                 cli(cluster, "consume", f"t{leader}", "--group", "g", "--from-beginning", "--max-messages", "1")
-            pages = [urllib.request.urlopen(f"http://127.0.0.1:{node.admin}/metrics", timeout=60).read().decode()
-                     for node in cluster.nodes]
-            ages = re.findall(r"(?m)^ottla_group_lag_seconds\{.*\} (.*)", "".join(pages))
-            self.assertEqual([800 <= float(age) < 2000 for age in ages], [True] * 3, ages)
+
+            def count_ages():
+                found = [age for node in cluster.nodes for age in ages(node, "seconds").values()]
+                self.assertTrue(all(800 <= age < 2000 for age in found), found)
+                return len(found)
+
+            wait_until(lambda: count_ages() == 3)
+
+    def test_no_age_is_too_low_with_many_topics_or_timestamps_in_the_future(self):
+        names = [f"t{number}" for number in range(250)]
+        with Observed("offsets.topic.num.partitions=1") as broker:
+            with broker.connect() as client:
+                topics = [{"name": name, "num_partitions": 1, "replication_factor": 1} for name in [*names, "ahead"]]
+                client.succeed("CreateTopics", 7, {"topics": topics, "timeout_ms": 60_000})
+                for name, age in [*((name, 800) for name in names), ("ahead", -3000)]:
+                    records = batch([b"x"], timestamp=int((time.time() - age) * 1000))
+                    wait_until(lambda name=name, records=records: client.produce(name, records)[0] == 0)
+                client.succeed("FindCoordinator", 3, {"key": "g"})
+                offsets = [{"partition_index": 0, "committed_offset": 0}]
+                client.succeed("OffsetCommit", 8, {"group_id": "g", "generation_id_or_member_epoch": -1, "topics": [
+                    {"name": name, "partitions": offsets} for name in [*names, "ahead"]]})
+
+            def count_ages():
+                found = ages(broker, "seconds")
+                self.assertEqual({name: age for name, age in found.items() if age < 800}, {})
+                return len(found)
+
+            wait_until(lambda: count_ages() == len(names))
+            self.assertLess(ages(broker, "min_seconds")["ahead"], 800)
 
     def test_each_group_has_its_own_age_after_a_restart(self):
         with Observed("offsets.topic.num.partitions=1") as broker:
@@ -175,7 +207,7 @@ class GroupLag(unittest.TestCase):
             broker.start()
             age_of = 'ottla_group_lag_seconds{{group="{}",topic="t"}}'.format
             wait_until(lambda: broker.metrics().get(age_of("abandoned"), 0) >= 90_000)
-            wait_until(lambda: 800 <= broker.metrics()[age_of("stuck")] < 2000, limit=10)
+            wait_until(lambda: 800 <= broker.metrics().get(age_of("stuck"), 0) < 2000)
 
 
 if __name__ == "__main__":

@@ -178,8 +178,18 @@ Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
     next = 0;
     for (const auto& [whose, lag] : lags) {
         if (slices.is_over()) co_await runtime.yield();
+        const std::string& named = labels[next++];
+        if (lag.is_measured && !lag.has_undated) out.line(named, fmt::to_string(seconds(lag.age)));
+    }
+    out.begin(
+        "ottla_group_lag_min_seconds",
+        "Lower bound of a group's lag in seconds, while its coordinator cannot be sure of it.");
+    next = 0;
+    for (const auto& [whose, lag] : lags) {
+        if (slices.is_over()) co_await runtime.yield();
         const std::string named = std::move(labels[next++]);
-        if (lag.is_measured) out.line(named, fmt::to_string(seconds(lag.age)));
+        if (lag.has_unobserved || lag.unknown_partitions > 0)
+            out.line(named, fmt::to_string(seconds(lag.age)));
     }
 }
 

@@ -5,32 +5,44 @@
 
 namespace ottla::admin {
 
-void EndHistory::see(Instant now, Offset end, Offset needed) {
+void EndHistory::see(Instant now, Offset end, Offset needed, size_t groups) {
+    groups_ = groups;
     // The log was cut: what was behind is another log's.
     while (!samples_.empty() && samples_.back().end > end) samples_.pop_back();
-    first_end_ = samples_.empty() ? end : std::min(first_end_, end);
+    observed_from_ = samples_.empty() ? end : std::min(observed_from_, end);
     samples_.push_back({now, end});
     // The last sample at or below `needed` begins the interval in which it lies.
     while (samples_.size() > 1 && samples_[1].end <= needed) samples_.erase(samples_.begin());
-    if (samples_.size() > kMost) thin_out(now);
+    observed_from_ = std::max(observed_from_, samples_.front().end);
+    if (is_observed(needed)) {
+        timestamps_ = 0;
+        has_invalid_timestamp_ = false;
+    }
+    while (samples_.size() > kMost + groups_) thin_out(now);
 }
 
 bool EndHistory::needs_timestamp(Offset offset) const {
-    if (samples_.empty() || offset >= samples_.back().end) return false;
+    if (samples_.empty() || is_observed(offset) || has_invalid_timestamp_) return false;
     if (offset < samples_.front().end) return true;
-    return offset < first_end_ && timestamps_ < kMaxTimestamps &&
+    return timestamps_ < kMaxTimestamps + groups_ &&
            !std::ranges::binary_search(samples_, offset, {}, &Sample::end);
 }
 
-void EndHistory::add_older(Instant written, Offset offset) {
+bool EndHistory::knows_age(Offset offset) const {
+    return is_observed(offset) || (!has_invalid_timestamp_ && !needs_timestamp(offset));
+}
+
+void EndHistory::add_older(std::optional<Instant> written, Offset offset) {
     if (!needs_timestamp(offset)) return;
+    has_invalid_timestamp_ = !written;
+    if (!written) return;
     ++timestamps_;
     // Producers choose the timestamps, so those need not be in the order of the offsets.
     const auto after = std::ranges::upper_bound(samples_, offset, {}, &Sample::end);
-    written = std::min(written, after->at);
-    if (after != samples_.begin()) written = std::max(written, std::prev(after)->at);
-    samples_.insert(after, {written, offset});
-    if (samples_.size() > kMost) thin_out(samples_.back().at);
+    Instant at = std::min(*written, after->at);
+    if (after != samples_.begin()) at = std::max(at, std::prev(after)->at);
+    samples_.insert(after, {at, offset});
+    if (samples_.size() > kMost + groups_) thin_out(samples_.back().at);
 }
 
 /// Without the sample whose neighbours are nearest to each other, as seen from now.

@@ -4,6 +4,7 @@
 // the first look needs the timestamps of some records. It keeps few samples, the older the wider apart. pure
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "ottla/types.h"
@@ -15,13 +16,19 @@ public:
     static constexpr size_t kMost = 16;
     static constexpr size_t kMaxTimestamps = 8;
 
-    /// The partition ends at `end` now. `needed`: the smallest offset that somebody may still ask about.
-    void see(Instant now, Offset end, Offset needed);
-    /// The record at `offset` is older than the first look, and its timestamp would improve `age`. Once
-    /// kMaxTimestamps are known, that holds only for a record that is older than all of them.
+    /// The partition ends at `end` now. `needed`: the smallest offset that somebody may still ask about. Each of the
+    /// `groups` that read the partition adds one to both limits.
+    void see(Instant now, Offset end, Offset needed, size_t groups = 0);
+    /// The record at `offset` has arrived between two looks, so its age depends on no producer's clock.
+    [[nodiscard]] bool is_observed(Offset offset) const { return offset >= observed_from_; }
+    /// The record at `offset` is not observed, and its timestamp would improve `age`. Once the limit of timestamps is
+    /// reached, that holds only for a record that is older than all of them.
     [[nodiscard]] bool needs_timestamp(Offset offset) const;
-    /// The record at `offset` was written at `written`. This is ignored unless it `needs_timestamp`.
-    void add_older(Instant written, Offset offset);
+    /// The record at `offset` was written at `written`. This is ignored unless it `needs_timestamp`. Nothing means that
+    /// its timestamp is no time in the past, and no timestamp of the partition is trusted then.
+    void add_older(std::optional<Instant> written, Offset offset);
+    /// Otherwise `age` is only a lower bound.
+    [[nodiscard]] bool knows_age(Offset offset) const;
     /// How long the record at `offset` has been there; zero for one that is still to come.
     [[nodiscard]] Duration age(Instant now, Offset offset) const;
     [[nodiscard]] size_t size() const { return samples_.size(); }
@@ -34,8 +41,10 @@ private:
     void thin_out(Instant now);
 
     std::vector<Sample> samples_;  // in the order of time
-    Offset first_end_{0};          // at the first look
+    Offset observed_from_{0};
+    size_t groups_ = 0;
     size_t timestamps_ = 0;
+    bool has_invalid_timestamp_ = false;
 };
 
 }  // namespace ottla::admin

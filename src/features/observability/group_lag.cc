@@ -2,7 +2,7 @@
 #include "features/observability/group_lag.h"
 
 #include <algorithm>
-#include <functional>
+#include <optional>
 #include <utility>
 
 #include "ottla/fan_out.h"
@@ -14,25 +14,48 @@ namespace ottla::admin {
 
 namespace {
 
-/// For one scrape. Each read may take a megabyte from a disk or the remote store.
-constexpr size_t kMaxTimestampReads = 100;
 constexpr size_t kConcurrentTimestampReads = 4;
+/// A read may take a megabyte from a disk or the remote store. With this pause, all together take at most 32 MB/s.
+constexpr std::chrono::nanoseconds kPausePerByte{125};
 constexpr Duration kMaxTimestampWait = std::chrono::seconds(1);
 /// An older timestamp is taken for something else than a time, such as seconds instead of milliseconds.
 constexpr std::chrono::milliseconds kMaxRecordAge = std::chrono::years(20);
+
+/// The groups that read a partition.
+struct Readers {
+    Offset smallest;
+    size_t groups = 0;
+};
+
+/// Of one partition, whose oldest unread record is at `oldest`. `queue` is null unless the group is one.
+void add_age(Lag& lag,
+             const EndHistory& history,
+             Offset oldest,
+             const broker::QueueBacklog* queue,
+             Instant now) {
+    Duration age = history.age(now, oldest);
+    const bool is_examined = queue != nullptr && queue->unexamined == 0;
+    if (is_examined && std::chrono::milliseconds(queue->late_ms) <= age) {
+        age = std::chrono::milliseconds(queue->late_ms);
+    } else {
+        lag.has_unobserved = lag.has_unobserved || !history.is_observed(oldest);
+        lag.has_undated = lag.has_undated || !history.knows_age(oldest);
+    }
+    lag.age = std::max(lag.age, age);
+}
 
 }  // namespace
 
 GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
     : runtime_(services.ports.runtime),
       metadata_(services.metadata),
-      end_offsets_(monitor.frontend(), server::EndOffsets::From::any_replica),
+      end_offsets_(monitor.frontend(), server::EndOffsets::From::in_sync_replica),
       client_(services),
       read_(runtime_),
       reads_(runtime_) {}
 
 Task<> GroupLag::close() {
-    is_closing_ = true;
+    reads_.stop();
     co_await client_.close();
     co_await reads_.close();
     co_await end_offsets_.close();
@@ -44,41 +67,25 @@ Task<std::vector<GroupLag::UndatedRecord>> GroupLag::find_undated(
     const server::Ends& ends) {
     std::vector<UndatedRecord> undated;
     server::Slices slices;
-    // The positions of one group and topic are next to each other.
-    const broker::GroupPosition* previous = nullptr;
-    size_t worst = 0;
     for (size_t i = 0; i < positions.size(); ++i) {
         if (slices.is_over()) co_await runtime_.yield();
         const auto range = ends.find(keys[i]);
         if (range == ends.end()) continue;
-        const broker::GroupPosition& position = positions[i];
-        const Offset offset = std::max(position.committed, range->second.start);
-        if (offset >= range->second.end || !histories_[keys[i]].needs_timestamp(offset)) continue;
-        undated.push_back({false, range->second.end - offset, keys[i], offset});
-        const bool is_first = previous == nullptr || previous->group != position.group ||
-                              previous->topic != position.topic;
-        previous = &position;
-        if (!is_first && undated.back().lag <= undated[worst].lag) continue;
-        if (!is_first) undated[worst].is_worst = false;
-        worst = undated.size() - 1;
-        undated[worst].is_worst = true;
+        const Offset offset = std::max(positions[i].committed, range->second.start);
+        if (offset < range->second.end && histories_[keys[i]].needs_timestamp(offset))
+            undated.push_back({keys[i], offset});
     }
     co_return undated;
 }
 
 Task<> GroupLag::date_records(std::vector<UndatedRecord> records) {
-    if (records.empty() || is_closing_ || std::exchange(is_reading_, true)) co_return;
-    const size_t count = std::min(records.size(), kMaxTimestampReads);
-    std::ranges::partial_sort(
-        records, records.begin() + static_cast<std::ptrdiff_t>(count), std::greater(),
-        [](const UndatedRecord& record) { return std::pair(record.is_worst, record.lag); });
-    records.resize(count);
-    runtime_.spawn(read_timestamps(std::move(records), reads_.enter()));
+    if (records.empty() || reads_.is_stopped()) co_return;
+    if (!std::exchange(is_reading_, true)) reads_.spawn(read_timestamps(std::move(records)));
     if (is_reading_)
         (void)co_await with_deadline(runtime_, read_.wait(), runtime_.now() + kMaxTimestampWait);
 }
 
-Task<> GroupLag::read_timestamps(std::vector<UndatedRecord> records, Gate::Pass /*pass*/) {
+Task<> GroupLag::read_timestamps(std::vector<UndatedRecord> records) {
     auto read = [&](size_t i) { return read_timestamp(records[i]); };
     (void)co_await fan_out(runtime_, records.size(), kConcurrentTimestampReads, read);
     is_reading_ = false;
@@ -87,7 +94,11 @@ Task<> GroupLag::read_timestamps(std::vector<UndatedRecord> records, Gate::Pass 
 
 /// A read that fails is repeated by the next scrape.
 Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
-    if (is_closing_) co_return fail(ErrorCode::cancelled);
+    if (reads_.is_stopped()) co_return fail(ErrorCode::cancelled);
+    // Another group may have had the same offset.
+    const auto known = histories_.find(record.key);
+    if (known == histories_.end() || !known->second.needs_timestamp(record.offset))
+        co_return Status();
     auto fetching = client_.fetch(record.key.topic_id, {{record.key.index, record.offset}});
     const auto fetched = co_await std::move(fetching);
     const auto history = histories_.find(record.key);
@@ -96,15 +107,18 @@ Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
     if (cursor.next() != BatchStep::batch) co_return Status();
     const int64_t now_ms = runtime_.wall_time().value();
     const int64_t written_ms = cursor.batch().max_timestamp().value();
-    const bool is_time = written_ms > now_ms - kMaxRecordAge.count() && written_ms < now_ms;
-    const std::chrono::milliseconds age(is_time ? now_ms - written_ms : 0);
-    history->second.add_older(Instant{runtime_.now().since_start - age}, record.offset);
-    co_return Status();
+    std::optional<Instant> written;
+    if (written_ms > now_ms - kMaxRecordAge.count() && written_ms <= now_ms)
+        written = runtime_.now() + std::chrono::milliseconds(written_ms - now_ms);
+    history->second.add_older(written, record.offset);
+    const Duration pause = kPausePerByte * static_cast<int64_t>(fetched->front().records.size());
+    if (pause < std::chrono::milliseconds(1)) co_return Status();
+    co_return co_await reads_.sleep_for(pause);
 }
 
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
                              broker::QueueBacklogs queues) {
-    std::map<broker::PartitionKey, Offset> smallest;
+    std::map<broker::PartitionKey, Readers> readers;
     std::vector<broker::PartitionKey> keys;
     keys.reserve(positions.size());
     server::Slices slices;
@@ -115,24 +129,26 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
         const broker::PartitionKey key{topic ? topic->id : Uuid(), one.partition};
         keys.push_back(key);
         if (topic == nullptr) continue;
-        Offset& least = smallest.try_emplace(key, one.committed).first->second;
-        least = std::min(least, one.committed);
+        Readers& known = readers.try_emplace(key, Readers{one.committed}).first->second;
+        known = {std::min(known.smallest, one.committed), known.groups + 1};
     }
     Keys wanted;
-    for (const auto& [key, least] : smallest) wanted.push_back(key);
+    for (const auto& [key, known] : readers) wanted.push_back(key);
     auto asking = end_offsets_.of(std::move(wanted));
     const server::Ends ends = co_await std::move(asking);
     for (auto at = histories_.begin(); at != histories_.end();) {
         const broker::PartitionKey key = at->first;
-        at = smallest.contains(key) ? std::next(at) : histories_.erase(at);
+        at = readers.contains(key) ? std::next(at) : histories_.erase(at);
         if (!slices.is_over()) continue;
         co_await runtime_.yield();
         at = histories_.upper_bound(key);
     }
     for (const auto& [key, range] : ends) {
         if (slices.is_over()) co_await runtime_.yield();
+        const Readers& known = readers.at(key);
         // Not an earlier time: another scrape may have added a sample meanwhile.
-        histories_[key].see(runtime_.now(), range.end, std::max(smallest.at(key), range.start));
+        histories_[key].see(runtime_.now(), range.end, std::max(known.smallest, range.start),
+                            known.groups);
     }
     std::vector<UndatedRecord> undated = co_await find_undated(positions, keys, ends);
     co_await date_records(std::move(undated));
@@ -140,7 +156,7 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
     Lags lags;
     for (size_t i = 0; i < positions.size(); ++i) {
         if (slices.is_over()) co_await runtime_.yield();
-        if (!smallest.contains(keys[i])) continue;
+        if (!readers.contains(keys[i])) continue;
         Lag& lag = lags[{positions[i].group, positions[i].topic}];
         const auto range = ends.find(keys[i]);
         if (range == ends.end()) {
@@ -157,11 +173,8 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
                                                                           positions[i].finished);
         if (records <= 0) continue;
         lag.records += records;
-        Duration age = histories_[keys[i]].age(
-            runtime_.now(), std::max(positions[i].committed, range->second.start));
-        if (queue != queues.end() && queue->second.unexamined == 0)
-            age = std::min<Duration>(age, std::chrono::milliseconds(queue->second.late_ms));
-        lag.age = std::max(lag.age, age);
+        add_age(lag, histories_[keys[i]], std::max(positions[i].committed, range->second.start),
+                queue == queues.end() ? nullptr : &queue->second, runtime_.now());
     }
     co_return lags;
 }

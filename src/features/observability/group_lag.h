@@ -2,13 +2,14 @@
 // GroupLag: how far the groups that this node coordinates are behind, in records and in seconds. Where the
 // partitions end is known here for those that have a replica on this node; the leaders of the others are asked, and
 // what does not answer soon is left out of this look. After a restart or a move of the coordinator, the age of the
-// oldest unread record comes from its timestamp, first for each group's worst partition of each topic.
+// oldest unread record comes from its timestamp. Those are read in the background, and the age is unknown until then.
 // Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
 
 #include <map>
 #include <vector>
 
+#include "base/background.h"
 #include "contracts/lag_report.h"
 #include "features/observability/end_history.h"
 #include "features/observability/shard_view.h"
@@ -24,6 +25,10 @@ struct Lag {
     Duration age{};            ///< of the oldest record that it has not read
     bool is_measured = false;  ///< in one partition at least
     uint64_t unknown_partitions = 0;
+    /// An unread record is older than this node's first look, so `age` depends on its producer's clock.
+    bool has_unobserved = false;
+    /// The timestamp of such a record is not read yet, or is invalid, so `age` is only a lower bound.
+    bool has_undated = false;
 };
 /// By group and topic.
 using Lags = std::map<std::pair<std::string, std::string>, Lag>;
@@ -40,9 +45,6 @@ private:
     using Keys = std::vector<broker::PartitionKey>;
     /// A record whose timestamp the history of its partition needs.
     struct UndatedRecord {
-        /// No other such record of its group and topic has more lag.
-        bool is_worst = false;
-        int64_t lag = 0;
         broker::PartitionKey key;
         Offset offset;
     };
@@ -54,7 +56,7 @@ private:
         const server::Ends& ends);
     /// Returns after a second at the latest, and the reads continue.
     Task<> date_records(std::vector<UndatedRecord> records);
-    Task<> read_timestamps(std::vector<UndatedRecord> records, Gate::Pass pass);
+    Task<> read_timestamps(std::vector<UndatedRecord> records);
     Task<Status> read_timestamp(UndatedRecord record);
 
     Runtime& runtime_;
@@ -63,9 +65,8 @@ private:
     std::map<broker::PartitionKey, EndHistory> histories_;
     broker::TopicClient client_;
     bool is_reading_ = false;
-    bool is_closing_ = false;
     Event read_;
-    Gate reads_;
+    Background reads_;
 };
 
 }  // namespace ottla::admin

@@ -83,6 +83,25 @@ class Continuity(unittest.TestCase):
                 checks = [firing_check(alert, minute, True) for minute in range(EVENT - 1, FIXED)]
                 promtool_test([RULES], inputs_of(reports), [*checks, firing_check(alert, FIXED + 7, False)])
 
+    def test_a_lag_alert_lasts_while_the_new_coordinator_has_only_a_lower_bound(self):
+        lag, bound = (f'ottla_group_lag_{name}{{group="g",topic="t"}}' for name in ("seconds", "min_seconds"))
+        alert = "OttlaGroupFallsBehind"
+        since_move = [None] * (EVENT + 1) + [*range(0, 60 * (FIXED - EVENT - 1), 60)]
+        before = [*range(0, 60 * EVENT, 60), None]
+        for node in "ab":
+            # The timestamps are unread or in the future, or they are valid but too late.
+            for ages in ([None] * FIXED, since_move):
+                after = [*ages, *[0] * 20]
+                reports = {("a", lag): before, (node, bound): [*since_move, None]}
+                reports[node, lag] = before + after[len(before):] if node == "a" else after
+                checks = [firing_check(alert, minute, True) for minute in range(EVENT - 1, FIXED)]
+                checks.append(firing_check(alert, FIXED + 3, False))
+                with self.subTest(node=node, has_ages=ages is since_move):
+                    promtool_test([RULES], inputs_of(reports), checks)
+        with self.subTest("a lower bound alone starts the alert only above the threshold"):
+            checks = [firing_check(alert, EVENT + 20, False), firing_check(alert, EVENT + 23, True)]
+            promtool_test([RULES], inputs_of({("b", bound): since_move}), checks)
+
     def test_what_a_node_counts_before_its_first_scrape_is_seen(self):
         reports = {("a", "process_start_time_seconds"): course(-9999, None, after=60 * EVENT, fixed=60 * EVENT)}
         for name in ("ottla_storage_damaged_batches_total", "ottla_unclean_leader_elections_total"):

@@ -31,7 +31,7 @@ tests:
         alertname: OttlaUnderReplicated
         exp_alerts:
           - exp_labels: {job: ottla, severity: ticket}
-            exp_annotations: {summary: "7 partitions are under-replicated"}
+            exp_annotations: {summary: "7 partition(s) are under-replicated"}
 
   - name: a group that stands still rings, one that catches up does not
     interval: 1m
@@ -47,7 +47,7 @@ tests:
         alertname: OttlaGroupFallsBehind
         exp_alerts:
           - exp_labels: {job: ottla, group: stuck, topic: t, severity: ticket}
-            exp_annotations: {summary: "Group stuck is 30m 0s behind in t, and its lag is growing"}
+            exp_annotations: {summary: "Group stuck is at least 30m 0s behind in t, and its lag is growing"}
 
   - name: a group that is behind stays so when its coordinator moves
     interval: 1m
@@ -61,7 +61,7 @@ tests:
         alertname: OttlaGroupFallsBehind
         exp_alerts:
           - exp_labels: {job: ottla, group: stuck, topic: t, severity: ticket}
-            exp_annotations: {summary: "Group stuck is 32m 0s behind in t, and its lag is growing"}
+            exp_annotations: {summary: "Group stuck is at least 32m 0s behind in t, and its lag is growing"}
 
   - name: a disk that fills up is told a day before, and at a tenth
     interval: 5m

@@ -76,7 +76,7 @@ class Recording:
                     value -= time.time()  # promtool's clock starts at 0.
                 elif name == "process_start_time_seconds":
                     value = self.starts.setdefault((number, value), 60 * len(self.minutes))
-                elif name in ("ottla_group_lag_seconds", "ottla_mirror_lag_seconds"):
+                elif name in ("ottla_group_lag_seconds", "ottla_group_lag_min_seconds", "ottla_mirror_lag_seconds"):
                     value *= LAG_SPEEDUP
                 labels = ",".join(filter(None, [labels, f'job="ottla",instance="{number}"']))
                 samples[f"{name}{{{labels}}}"] = value

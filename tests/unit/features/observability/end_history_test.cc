@@ -62,6 +62,40 @@ TEST(EndHistory, AGroupThatMovesCausesFewReads) {
     EXPECT_EQ(reads, EndHistory::kMaxTimestamps);
 }
 
+TEST(EndHistory, AnAgeIsUnknownUntilItsTimestampIsRead) {
+    EndHistory history;
+    history.see(at(0s), Offset{100}, Offset{10});
+    history.see(at(10s), Offset{200}, Offset{10});
+    EXPECT_FALSE(history.knows_age(Offset{10}));
+    EXPECT_TRUE(history.knows_age(Offset{100}));
+    history.add_older(at(-800s), Offset{10});
+    EXPECT_TRUE(history.knows_age(Offset{10}));
+    EXPECT_FALSE(history.is_observed(Offset{10}));
+}
+
+TEST(EndHistory, AnInvalidTimestampLeavesALowerBoundAndCausesNoMoreReads) {
+    EndHistory history;
+    history.see(at(0s), Offset{100}, Offset{10});
+    history.add_older(std::nullopt, Offset{10});
+    history.see(at(30s), Offset{200}, Offset{10});
+    EXPECT_FALSE(history.needs_timestamp(Offset{10}));
+    EXPECT_FALSE(history.knows_age(Offset{10}));
+    EXPECT_EQ(history.age(at(30s), Offset{10}), 30s);
+    EXPECT_TRUE(history.knows_age(Offset{150}));
+    history.see(at(60s), Offset{200}, Offset{200});
+    EXPECT_TRUE(history.needs_timestamp(Offset{150})) << "after a reset of the group's offset";
+}
+
+TEST(EndHistory, EachOfManyGroupsGetsItsTimestamp) {
+    constexpr int64_t kGroups = 40;
+    EndHistory history;
+    history.see(at(0s), Offset{100'000}, Offset{0}, kGroups);
+    for (int64_t i = 0; i < kGroups; ++i)
+        history.add_older(at(std::chrono::seconds((i * i) - 2000)), Offset{i});
+    for (int64_t i = 0; i < kGroups; ++i)
+        EXPECT_EQ(history.age(at(0s), Offset{i}), std::chrono::seconds(2000 - (i * i))) << i;
+}
+
 TEST(EndHistory, ALogThatWasCutBeginsAnew) {
     EndHistory history;
     history.see(at(0s), Offset{100}, Offset{50});
