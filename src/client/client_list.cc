@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <iterator>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -38,6 +38,7 @@ void add_client(ListedClient& sum, const ListedClient& row) {
                              &ListedClient::errors, &ListedClient::throttle_ms})
         sum.*total += row.*total;
     sum.cpu_percent += row.cpu_percent;
+    if (row.id_count > sum.id_count) sum.sample_id = row.sample_id;
     sum.id_count += row.id_count;
     sum.age_ms = std::max(sum.age_ms, row.age_ms);
     sum.idle_ms = std::min(sum.idle_ms, row.idle_ms);
@@ -53,20 +54,50 @@ void add_client(ListedClient& sum, const ListedClient& row) {
     sum.topics.resize(std::min(sum.topics.size(), kMaxListedTopics));
 }
 
-/// A shard or a broker that has seen only a few of a client's short-lived ids lists them one by one.
-void rename_changing_ids(std::vector<ListedClient>& rows) {
-    std::set<std::tuple<std::string, std::string, std::string>, std::less<>> sources;
-    for (const ListedClient& row : rows) {
-        if (row.id_count > 0) sources.emplace(row.principal, row.host, row.software);
+/// The result is sorted by identity.
+std::vector<ListedClient> add_up_same(std::vector<ListedClient> rows) {
+    std::ranges::sort(rows, {}, identity_of);
+    std::vector<ListedClient> merged;
+    for (ListedClient& row : rows) {
+        if (merged.empty() || identity_of(merged.back()) != identity_of(row)) {
+            merged.push_back(std::move(row));
+        } else {
+            add_client(merged.back(), row);
+        }
     }
+    return merged;
+}
+
+/// `rows` has one for each client, sorted by identity.
+void rename_changing_ids(std::vector<ListedClient>& rows) {
+    struct Source {
+        std::vector<ListedClient*> short_lived;
+        ListedClient* summed = nullptr;
+    };
+    std::map<std::tuple<std::string_view, std::string_view, std::string_view>, Source> sources;
     for (ListedClient& row : rows) {
         const bool is_short_lived =
             std::chrono::milliseconds(row.age_ms - row.idle_ms) < kShortLife;
-        if (row.id_count > 0 || !is_short_lived ||
-            !sources.contains(std::tie(row.principal, row.host, row.software)))
-            continue;
-        row.id_count = 1;
-        row.sample_id = std::exchange(row.client_id, kChangingIds);
+        if (row.id_count == 0 && !is_short_lived) continue;
+        Source& source = sources[{row.principal, row.host, row.software}];
+        if (row.id_count > 0) source.summed = &row;
+        if (row.id_count == 0) source.short_lived.push_back(&row);
+    }
+    for (auto& [name, source] : sources) {
+        auto& [short_lived, summed] = source;
+        const int64_t count = std::ssize(short_lived);
+        if (count + (summed == nullptr ? 0 : summed->id_count) < kManyIds) continue;
+        // A few ids may be of other clients. Similar ids sort together, so the median is one of the majority.
+        const std::string sample = summed == nullptr || count >= kManyIds
+                                       ? short_lived[short_lived.size() / 2]->client_id
+                                       : summed->sample_id;
+        if (summed != nullptr) summed->sample_id = sample;
+        for (ListedClient* const row : short_lived) {
+            row->is_cut = row->is_cut && row->principal.size() >= row->client_id.size();
+            row->id_count = 1;
+            row->client_id = kChangingIds;
+            row->sample_id = sample;
+        }
     }
 }
 
@@ -89,16 +120,9 @@ std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows) {
         if (row.cpu_percent > 0) continue;
         row.cpu_percent = Work{row.request_rate, row.produce_rate, row.consume_rate}.cpu_percent();
     }
+    rows = add_up_same(std::move(rows));
     rename_changing_ids(rows);
-    std::ranges::sort(rows, {}, identity_of);
-    std::vector<ListedClient> merged;
-    for (ListedClient& row : rows) {
-        if (merged.empty() || identity_of(merged.back()) != identity_of(row)) {
-            merged.push_back(std::move(row));
-        } else {
-            add_client(merged.back(), row);
-        }
-    }
+    std::vector<ListedClient> merged = add_up_same(std::move(rows));
     std::ranges::sort(merged, {}, [](const ListedClient& one) {
         return std::tuple(-one.cpu_percent, one.idle_ms);
     });
@@ -140,7 +164,8 @@ Task<Result<ClientList>> list_clients(Client& client,
                 gaps.insert(
                     "without Describe on the cluster, only the clients of your own principal are "
                     "listed");
-            has_more = has_more || responses[i]->ottla_client_count > limit;
+            has_more = has_more ||
+                       responses[i]->ottla_client_count > std::ssize(responses[i]->ottla_clients);
             std::ranges::move(responses[i]->ottla_clients, std::back_inserter(rows));
         }
         rows = merge_clients(std::move(rows));

@@ -21,7 +21,7 @@ inline constexpr std::string_view kChangingIds = "(changing ids)";
 inline constexpr int32_t kMaxListedClients = 5000;
 inline constexpr size_t kMaxListedTopics = 20;
 
-/// Adds up the rows of each client, and sorts them by the work that they cause.
+/// Adds up the rows of each client, and then those of many short-lived ids (client_work.h). It sorts them by their work.
 /// For a row of version 0.4.0, that work is estimated from its rates.
 std::vector<ListedClient> merge_clients(std::vector<ListedClient> rows);
 

@@ -9,8 +9,10 @@
 
 namespace ottla::client {
 
-/// A client id is short-lived until it sends a request this long after its first one.
+/// A client id is short-lived until it is active this long after its first request.
 inline constexpr std::chrono::seconds kShortLife{2};
+/// So many short-lived ids with the same principal, address and software are listed as one client.
+inline constexpr int64_t kManyIds = 32;
 
 inline constexpr uint64_t kConnectionNs = 150'000;
 inline constexpr uint64_t kTlsConnectionNs = 1'000'000;

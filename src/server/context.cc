@@ -48,10 +48,8 @@ void Context::count_request() {
 void Context::count_produced(const broker::PartitionKey& key,
                              uint64_t bytes,
                              uint64_t records) const {
-    TrafficCounts& counts = frontend_->counters().traffic(key);
-    counts.bytes_in += bytes;
-    counts.records_in += records;
-    ++counts.produces;
+    frontend_->counters().add_traffic(key,
+                                      {.bytes_in = bytes, .records_in = records, .produces = 1});
     if (client_key_ != 0)
         frontend_->clients().count_bytes(client_key_, ClientActivity::kProduced, key.topic_id,
                                          bytes, runtime().now());
@@ -60,10 +58,8 @@ void Context::count_produced(const broker::PartitionKey& key,
 void Context::count_consumed(const broker::PartitionKey& key,
                              uint64_t bytes,
                              uint64_t records) const {
-    TrafficCounts& counts = frontend_->counters().traffic(key);
-    counts.bytes_out += bytes;
-    counts.records_out += records;
-    ++counts.fetches;
+    frontend_->counters().add_traffic(key,
+                                      {.bytes_out = bytes, .records_out = records, .fetches = 1});
     if (client_key_ != 0)
         frontend_->clients().count_bytes(client_key_, ClientActivity::kConsumed, key.topic_id,
                                          bytes, runtime().now());

@@ -46,14 +46,12 @@ bool is_protocol_step(protocol::ApiKey api, ErrorCode code) {
 
 }  // namespace
 
-void TrafficCounts::reject_produce(ErrorCode code) {
-    ++rejected_produces;
-    if (!is_routine_rejection(code)) ++failed_produces;
+TrafficCounts TrafficCounts::rejected_produce(ErrorCode code) {
+    return {.rejected_produces = 1, .failed_produces = is_routine_rejection(code) ? 0U : 1U};
 }
 
-void TrafficCounts::reject_fetch(ErrorCode code) {
-    ++rejected_fetches;
-    if (!is_routine_rejection(code)) ++failed_fetches;
+TrafficCounts TrafficCounts::rejected_fetch(ErrorCode code) {
+    return {.rejected_fetches = 1, .failed_fetches = is_routine_rejection(code) ? 0U : 1U};
 }
 
 TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& other) {
@@ -70,24 +68,12 @@ TrafficCounts& TrafficCounts::operator+=(const TrafficCounts& other) {
     return *this;
 }
 
-TrafficCounts& RequestCounters::traffic(const broker::PartitionKey& key) {
+void RequestCounters::add_traffic(const broker::PartitionKey& key, const TrafficCounts& counts) {
     std::vector<TrafficCounts>& partitions = topics_[key.topic_id];
     const auto index = static_cast<size_t>(key.index.value());
     if (index >= partitions.size()) partitions.resize(index + 1);
-    return partitions[index];
-}
-
-RequestCounters::Topics::iterator RequestCounters::forget(Topics::iterator topic) {
-    for (const TrafficCounts& counts : topic->second) forgotten_ += counts;
-    return topics_.erase(topic);
-}
-
-TrafficCounts RequestCounters::total() const {
-    TrafficCounts sum = forgotten_;
-    for (const auto& [id, partitions] : topics_) {
-        for (const TrafficCounts& counts : partitions) sum += counts;
-    }
-    return sum;
+    partitions[index] += counts;
+    total_ += counts;
 }
 
 void RequestCounters::count_error(protocol::ApiKey api, int16_t code) {

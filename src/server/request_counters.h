@@ -36,8 +36,8 @@ struct TrafficCounts {
     uint64_t failed_produces = 0;
     uint64_t failed_fetches = 0;
 
-    void reject_produce(ErrorCode code);
-    void reject_fetch(ErrorCode code);
+    static TrafficCounts rejected_produce(ErrorCode code);
+    static TrafficCounts rejected_fetch(ErrorCode code);
     TrafficCounts& operator+=(const TrafficCounts& other);
 };
 
@@ -60,12 +60,12 @@ public:
     using Topics = std::map<Uuid, std::vector<TrafficCounts>>;
 
     /// The partition exists.
-    TrafficCounts& traffic(const broker::PartitionKey& key);
+    void add_traffic(const broker::PartitionKey& key, const TrafficCounts& counts);
     [[nodiscard]] Topics& topics() { return topics_; }
     /// Its counts stay in `total`. Returns the next topic.
-    Topics::iterator forget(Topics::iterator topic);
+    Topics::iterator forget(Topics::iterator topic) { return topics_.erase(topic); }
     /// Of all topics since the start, so it never falls.
-    [[nodiscard]] TrafficCounts total() const;
+    [[nodiscard]] const TrafficCounts& total() const { return total_; }
 
     void count_error(protocol::ApiKey api, int16_t code);
     /// The number of errors since the last call, and the last code. Codes that are normal steps of a protocol, such as
@@ -84,7 +84,7 @@ public:
 
 private:
     Topics topics_;
-    TrafficCounts forgotten_;
+    TrafficCounts total_;
     ApiCounts apis_;
     std::pair<uint64_t, int16_t> uncharged_;
 };

@@ -67,8 +67,7 @@ class Clients(unittest.TestCase):
             client.client_id = f"idle-{number}"
             client.call("Metadata", 1, {"topics": []})
         table = cli(node, "client", "list")
-        self.assertIn(b"(3000 ids like idle-2999)", table.stdout)
-        self.assertIn(b"some of the least busy are missing", table.stderr)
+        self.assertIn(b"(3000 ids like idle-", table.stdout)
 
     def test_the_order_is_by_work_also_of_a_client_that_changes_its_id(self):
         node = self.enterContext(Node())

@@ -29,7 +29,8 @@ Shown name_cell(const std::string& name) {
 Shown id_cell(const client::ListedClient& one) {
     Shown cell = name_cell(one.client_id);
     if (one.id_count > 0)
-        cell.plain = fmt::format("({} ids like {})", one.id_count, escaped(one.sample_id));
+        cell.plain = fmt::format("({} id{} like {})", one.id_count, one.id_count == 1 ? "" : "s",
+                                 escaped(one.sample_id));
     return cell;
 }
 

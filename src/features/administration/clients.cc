@@ -67,7 +67,11 @@ ListedClient row_of(const ClientActivity::Client& client, Instant now) {
 /// The topic gets the same share of the client's work as of its bytes.
 void narrow_to_topic(ListedClient& row, const ClientActivity::TopicUse& use, Instant now) {
     const double all = row.produce_rate + row.consume_rate;
+    const int64_t short_life_ms = std::chrono::milliseconds(client::kShortLife).count();
+    const bool is_lasting = row.age_ms - row.idle_ms >= short_life_ms;
     set_bytes(row, use.counts, now);
+    // A short use of the topic must not make the id look short-lived to merge_clients.
+    if (is_lasting) row.age_ms = std::max(row.age_ms, row.idle_ms + short_life_ms);
     row.cpu_percent *= all > 0 ? std::min(1.0, (row.produce_rate + row.consume_rate) / all) : 0;
 }
 

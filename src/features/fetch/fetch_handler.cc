@@ -156,7 +156,8 @@ void count_item(const Context& context, const FetchTopic& named, const ShardedFe
         const metadata::TopicPtr topic = find_topic(context, named.name, named.id);
         const PartitionIndex index = item.partition.key.index;
         if (topic && topic->partition(index) != nullptr) {
-            counters.traffic({topic->id, index}).reject_fetch(item.result.error);
+            counters.add_traffic({topic->id, index},
+                                 TrafficCounts::rejected_fetch(item.result.error));
         }
     }
 }

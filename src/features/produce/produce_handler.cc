@@ -135,8 +135,8 @@ void count_rejection(const Context& context,
     const metadata::TopicPtr topic = find_topic(context, named.name, named.topic_id);
     const PartitionIndex index{partition.index};
     if (topic && topic->partition(index) != nullptr) {
-        counters.traffic({topic->id, index})
-            .reject_produce(static_cast<ErrorCode>(partition.error_code));
+        counters.add_traffic({topic->id, index},
+                             TrafficCounts::rejected_produce(ErrorCode{partition.error_code}));
     }
 }
 

@@ -2,6 +2,7 @@
 // The bounded tables behind the console's history, the list of clients and the lag of queues.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "features/console/history/time_series.h"
 #include "features/observability/due_times.h"
 #include "server/client_activity.h"
+#include "server/request_counters.h"
 
 namespace ottla {
 namespace {
@@ -86,41 +88,113 @@ TEST(ClientActivity, ABusyClientOutlasts100000OthersAndItsRateFades) {
     EXPECT_EQ(busy->counts.total(ClientActivity::kRequests), 1000U);
     EXPECT_NEAR(busy->counts.per_second(ClientActivity::kProduced, now), 1000, 10);
     EXPECT_EQ(busy->counts.per_second(ClientActivity::kProduced, now + milliseconds(20'000)), 0);
+}
+
+TEST(ClientActivity, ReportsALossOnlyIfALastingClientHadToMakeWay) {
+    using server::ClientActivity;
+    const auto activity = std::make_unique<ClientActivity>();
+    Instant now;
+    for (int i = 0; i < 3000; ++i) {
+        for (int request = 0; request < 2; ++request) {
+            now = now + milliseconds(10 + (request * 2000));
+            (void)activity->count_request(1, {.client_id = std::to_string(i)}, now);
+        }
+    }
+    EXPECT_FALSE(activity->has_evicted(now)) << "those that made way had been idle for too long";
+    for (int i = 0; i < 3000; ++i) {
+        const std::string id = "crowd-" + std::to_string(i);
+        (void)activity->count_request(1, {.client_id = id}, now);
+    }
     EXPECT_TRUE(activity->has_evicted(now));
     EXPECT_FALSE(activity->has_evicted(now + ClientActivity::kRetention));
 }
 
-TEST(ClientActivity, ShortLivedIdsAreListedTogetherAndLastingOnesApart) {
+/// The sum of `of` over all clients and sources.
+double sum_of(const server::ClientActivity& activity, const auto& of) {
+    using server::ClientActivity;
+    double sum = 0;
+    for (size_t i = 0; i < ClientActivity::kMaxClients + ClientActivity::kMaxSources; ++i) {
+        if (const ClientActivity::Client* const listed = activity.client(i))
+            sum += static_cast<double>(of(*listed));
+    }
+    return sum;
+}
+
+TEST(ClientActivity, CountsEachRequestOnceHoweverOftenTheIdChanges) {
+    using server::ClientActivity;
+    constexpr int kRequests = 30'000;
+    for (const int requests_per_id : {1, 10, 150, 300, 700}) {
+        const auto activity = std::make_unique<ClientActivity>();
+        Instant now;
+        for (int i = 0; i < kRequests; ++i) {
+            now = now + milliseconds(10);
+            const std::string id = std::to_string(i / requests_per_id);
+            const uint64_t key = activity->count_request(1, {.client_id = id}, now);
+            activity->count_bytes(key, ClientActivity::kProduced, Uuid(), 1, now);
+        }
+        const auto total = [](const auto& one) {
+            return one.counts.total(ClientActivity::kRequests);
+        };
+        const auto rate = [now](const auto& one) {
+            return one.counts.per_second(ClientActivity::kRequests, now);
+        };
+        EXPECT_EQ(sum_of(*activity, total), kRequests) << requests_per_id;
+        EXPECT_NEAR(sum_of(*activity, rate), 100, 1) << requests_per_id;
+        uint64_t bytes = 0;
+        for (size_t i = 0; i < ClientActivity::kMaxTopicUses; ++i) {
+            if (const auto* const use = activity->topic_use(i))
+                bytes += use->counts.total(ClientActivity::kProduced);
+        }
+        EXPECT_EQ(bytes, uint64_t{kRequests}) << requests_per_id;
+        EXPECT_FALSE(activity->has_evicted(now)) << requests_per_id;
+    }
+}
+
+TEST(ClientActivity, ShortLivedIdsMakeWayBeforeIdleClients) {
     using server::ClientActivity;
     const auto activity = std::make_unique<ClientActivity>();
     Instant now;
-    for (int i = 0; i < 30'000; ++i) {
-        now = now + milliseconds(1);
-        (void)activity->count_request(1, {.client_id = std::to_string(i)}, now);
+    for (int i = 0; i < 200; ++i) {
+        now = now + milliseconds(30);
         (void)activity->count_request(3, {.client_id = std::to_string(i % 100)}, now);
     }
-    std::vector<const ClientActivity::Client*> sources;
-    size_t clients = 0;
-    for (size_t i = 0; i < ClientActivity::kMaxClients + ClientActivity::kMaxSources; ++i) {
-        const ClientActivity::Client* const listed = activity->client(i);
-        if (listed != nullptr && listed->short_lived_ids > 0) sources.push_back(listed);
-        if (listed != nullptr && listed->short_lived_ids == 0) ++clients;
+    for (int i = 0; i < 30'000; ++i) {
+        now = now + milliseconds(20);
+        (void)activity->count_request(1, {.client_id = std::to_string(i)}, now);
     }
-    EXPECT_EQ(clients, 100U);
-    ASSERT_EQ(sources.size(), 1U);
-    EXPECT_EQ(sources[0]->short_lived_ids, 30'000U);
-    EXPECT_NEAR(sources[0]->counts.per_second(ClientActivity::kRequests, now), 1000, 10);
+    EXPECT_EQ(sum_of(*activity, [](const auto& one) { return one.source == 3; }), 100);
+    const auto ids = [](const auto& one) { return std::max<uint64_t>(one.short_lived_ids, 1); };
+    EXPECT_EQ(sum_of(*activity, ids), 30'100);
+    EXPECT_FALSE(activity->has_evicted(now));
+}
+
+TEST(ClientList, ManyShortLivedIdsAreOneRowWithATypicalSample) {
+    // The lasting client was on one shard only for its bootstrap, and each job was on both.
+    std::vector<client::ListedClient> rows{
+        {.client_id = "a-tool", .cpu_percent = 1},
+        {.client_id = "lasting", .cpu_percent = 1},
+        {.client_id = "lasting", .age_ms = 5000, .cpu_percent = 1},
+        {.client_id = "z-tool", .cpu_percent = 1}};
+    for (int i = 0; i < 80; ++i)
+        rows.push_back({.client_id = "job-" + std::to_string(i / 2), .cpu_percent = 1});
+    const std::vector<client::ListedClient> merged = client::merge_clients(rows);
+    ASSERT_EQ(merged.size(), 2U);
+    EXPECT_EQ(merged[0].id_count, 42);
+    EXPECT_EQ(merged[0].cpu_percent, 82);
+    EXPECT_TRUE(merged[0].sample_id.starts_with("job-")) << merged[0].sample_id;
+    EXPECT_EQ(merged[1].cpu_percent, 2);
 }
 
 TEST(ClientList, TheFewShortLivedIdsOfOneShardJoinTheManyOfAnother) {
     const std::string changing(client::kChangingIds);
     const std::vector<client::ListedClient> merged = client::merge_clients(
-        {{.client_id = changing, .cpu_percent = 9, .id_count = 40},
-         {.client_id = "job-7", .age_ms = 5000, .idle_ms = 4900, .cpu_percent = 1},
+        {{.client_id = changing, .cpu_percent = 9, .id_count = 40, .sample_id = "job-1"},
+         {.client_id = "tool", .age_ms = 5000, .idle_ms = 4900, .cpu_percent = 1},
          {.client_id = "lasting", .age_ms = 5000, .cpu_percent = 2},
          {.client_id = "elsewhere", .host = "other", .cpu_percent = 1}});
     ASSERT_EQ(merged.size(), 3U);
     EXPECT_EQ(merged[0].id_count, 41);
+    EXPECT_EQ(merged[0].sample_id, "job-1");
     EXPECT_EQ(merged[0].cpu_percent, 10);
 }
 
@@ -132,6 +206,15 @@ TEST(ClientList, RanksByWorkAlsoWithABrokerThatSendsOnlyRates) {
     std::vector<std::string> ranked;
     for (const auto& row : client::merge_clients(rows)) ranked.push_back(row.client_id);
     EXPECT_EQ(ranked, (std::vector<std::string>{"large-metadata", "looper", "producer"}));
+}
+
+TEST(RequestCounters, TheTotalKeepsWhatADeletedTopicHad) {
+    server::RequestCounters counters;
+    counters.add_traffic({Uuid(), PartitionIndex{3}}, {.bytes_in = 5});
+    counters.add_traffic({Uuid(), PartitionIndex{3}}, {.bytes_in = 2});
+    EXPECT_EQ(counters.topics().at(Uuid()).at(3).bytes_in, 7U);
+    (void)counters.forget(counters.topics().begin());
+    EXPECT_EQ(counters.total().bytes_in, 7U);
 }
 
 }  // namespace
