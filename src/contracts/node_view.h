@@ -24,6 +24,8 @@ public:
     [[nodiscard]] virtual health::Phase phase() const = 0;
     /// With the phase, the active controller, the certificates, and the problems of listeners and addresses.
     [[nodiscard]] virtual Task<health::NodeState> state() const = 0;
+    /// False after a crash or a kill, and at the first start.
+    [[nodiscard]] virtual Task<bool> had_clean_shutdown() const = 0;
     /// The listeners can change while the node runs.
     [[nodiscard]] virtual Protections protections() const = 0;
     /// Unless `held` is zero, only that topic, which then withstands disk pressure for a while.

@@ -175,6 +175,7 @@ private:
     }
     Task<> give_up_waiting() { co_return node_->lifecycle().retries().end(); }
     Task<> start_finishing_recovery() { co_return node_->storage().start_finishing_recovery(); }
+    Task<bool> were_logs_closed() const { co_return node_->storage().directories().was_any_clean(); }
     Task<health::NodeState> control_health() const {
         broker::NodeReport report = node_->report();
         health::NodeState state;
@@ -231,6 +232,7 @@ private:
         state.certificates = certificates_->expiries();
         co_return state;
     }
+    Task<bool> had_clean_shutdown() const override { return on_control(were_logs_closed()); }
     broker::Protections protections() const override { return listeners_->protections(); }
     Task<broker::TrashListing> trash(Uuid held) const override {
         return on_control(node_->trash().list(held));

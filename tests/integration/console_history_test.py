@@ -4,14 +4,16 @@
 import contextlib
 import os
 import pathlib
+import socket
+import time
 import unittest
 
 from console_client import Console, Node, SecuredCluster
 from console_test import fill
 from disk_full_test import small_disk
 from harness import OTTLA, cli, run
-from local_cluster import wait_until
-from messages import Connection
+from local_cluster import LocalCluster, is_ready, wait_until
+from messages import COORDINATOR_BUSY, Connection
 
 HOUR = {"spanMs": 3_600_000}
 
@@ -22,6 +24,12 @@ def history(node, **params):
 
 def texts(node):
     return [event["text"] for event in history(node)["events"]]
+
+
+def time_of(node, text):
+    """Of the latest event that starts with `text`, in seconds. It waits for one."""
+    wait_until(lambda: any(one.startswith(text) for one in texts(node)))
+    return max(event["time"] for event in history(node)["events"] if event["text"].startswith(text)) / 1000
 
 
 def samples(result, name):
@@ -39,9 +47,8 @@ class Restarts(unittest.TestCase):
         fill(node)
         cli(node, "topic", "create", "gone")
         wait_until(lambda: cli(node, "produce", "t", stdin=b"x\n") and any(samples(history(node), "produced").values()))
-        wait_until(lambda: samples(history(node), "cpu"))
+        wait_until(lambda: samples(history(node), "cpu") and any(samples(history(node), "requests").values()))
         before, of_topic = history(node), samples(history(node, topic="t"), "produced")
-        self.assertTrue(any(samples(before, "requests").values()))
         self.assertEqual(set(samples(before, "brokers").values()), {1})
         for retention in (1, 2):  # The stop comes before the second change would be looked at.
             cli(node, "config", "alter", "topic", "gone", "--set", f"retention.ms={retention}")
@@ -50,9 +57,11 @@ class Restarts(unittest.TestCase):
         changes = [event for event in Console(node.admin).call("Events", HOUR) if event["kind"] == "setting"]
         self.assertTrue(changes[-1]["values"].endswith("→ 2"), changes)
         cli(node, "topic", "delete", "gone")
-        wait_until(lambda: b"Topic gone was deleted" in file_of(node).read_bytes())
+        # The author may be saved later than the event.
+        wait_until(lambda: b"from 127.0.0.1" in file_of(node).read_bytes().partition(b"Topic gone was deleted")[2])
         node.restart("kill")
-        wait_until(lambda: texts(node).count("Broker 1 started") == 3)
+        wait_until(lambda: "Broker 1 started after an unclean shutdown" in texts(node))
+        self.assertEqual(texts(node).count("Broker 1 started"), 2)
         after = history(node)
         self.assertEqual(after["startedAt"], before["startedAt"])
         for name in ("produced", "requests", "cpu", "connections", "diskUse"):
@@ -60,7 +69,8 @@ class Restarts(unittest.TestCase):
             earlier = dict(sorted(samples(before, name).items())[:-1])
             self.assertLessEqual(earlier.items(), samples(after, name).items(), name)
             self.assertLessEqual(samples(before, name).keys(), samples(after, name).keys(), name)
-        self.assertLessEqual(of_topic.items(), samples(history(node, topic="t"), "produced").items())
+        earlier = dict(sorted(of_topic.items())[:-1])
+        self.assertLessEqual(earlier.items(), samples(history(node, topic="t"), "produced").items())
         console = Console(node.admin)
         self.assertEqual([name for name, _ in console.call("BusiestTopics", HOUR)], ["t"])
         [deletion] = [event for event in console.call("Events", HOUR) if event["kind"] == "topic"]
@@ -69,6 +79,7 @@ class Restarts(unittest.TestCase):
     def test_a_corrupt_foreign_or_unwritable_file_costs_only_the_history(self):
         node, other = self.enterContext(Node()), self.enterContext(Node())
         fill(node)
+        time_of(other, "Broker 1 started")
         other.stop()
         foreign = file_of(other).read_bytes()
         for content, why in (
@@ -82,6 +93,7 @@ class Restarts(unittest.TestCase):
             file_of(node).write_bytes(content)
             node.start()
             node.wait_for_log(why)
+            time_of(node, "Broker 1 started")
             self.assertEqual(texts(node).count("Broker 1 started"), 1, why)
         pathlib.Path(f"{file_of(node)}.tmp").symlink_to("missing/file")
         node.restart("stop")
@@ -90,20 +102,73 @@ class Restarts(unittest.TestCase):
 
 
 class Events(unittest.TestCase):
-    def test_a_full_disk_is_an_event(self):
+    def test_a_full_disk_is_an_event_and_so_is_its_end_after_a_restart(self):
         with small_disk() as directory:
-            node = Node()
+            # Whenever the journals take their space, enough is left to save the history.
+            node = Node(f"ottla.disk.reserve.bytes={48 << 20}")
             os.rmdir(node.directory)
             node.directory, node.data, node.own_directory = directory, f"{directory}/data", False
             with node:
                 space = os.statvfs(directory)
                 ballast = pathlib.Path(directory, "ballast")
-                ballast.write_bytes(bytes(space.f_bavail * space.f_frsize - (10 << 20)))
+                ballast.write_bytes(bytes(space.f_bavail * space.f_frsize - (32 << 20)))
                 full = f"The disk of {node.data} on broker 1 is full, and rejects writes"
                 wait_until(lambda: full in texts(node))
+                node.stop()
                 ballast.unlink()
+                node.start()
                 wait_until(lambda: f"The disk of {node.data} on broker 1 has free space again" in texts(node))
                 self.assertEqual(texts(node).count(full), 1)
+
+    def test_a_lost_quorum_and_its_cause_have_their_own_times(self):
+        cluster = self.enterContext(LocalCluster())
+        first, second, third = cluster.nodes
+        cli(cluster, "produce", "t", stdin=b"x\n")
+        cli(cluster, "consume", "t", "--group", "g", "--from-beginning", "--max-messages", "1")
+        wait_until(lambda: all(map(is_ready, cluster.nodes)))
+        third.stop()
+        time_of(first, "Broker 3 shut down")
+        second.kill()
+        causes = ("Broker 2 does not respond", "There is no active controller")
+        times = [time_of(first, text) for text in causes]
+        restarted = time.time()
+        third.start()
+        self.assertLess(max(times), restarted)
+        wait_until(lambda: time_of(first, "There is an active controller again") >= restarted - 0.001)
+        wait_until(lambda: time_of(first, "Broker 2 was fenced without a controlled shutdown") >= restarted - 0.001)
+
+    def test_a_commit_that_waits_for_a_dead_replica_gets_a_retriable_error(self):
+        cluster = self.enterContext(LocalCluster())
+        cli(cluster, "produce", "t", stdin=b"x\n")
+        cli(cluster, "consume", "t", "--group", "g", "--from-beginning", "--max-messages", "1")
+        with contextlib.closing(Connection(cluster.nodes[0].port)) as client:
+            coordinator = cluster.nodes[client.succeed("FindCoordinator", 3, {"key": "g"})["node_id"] - 1]
+        for node in cluster.nodes:
+            if node is not coordinator:
+                node.kill()
+        client = self.enterContext(contextlib.closing(Connection(coordinator.port, timeout=60)))
+        topics = [{"name": "t", "partitions": [{"partition_index": 0, "committed_offset": 0}]}]
+        client.request("OffsetCommit", 8, {"group_id": "g", "generation_id_or_member_epoch": -1, "topics": topics})
+        client.socket.shutdown(socket.SHUT_WR)  # It ends the wait, as a stop of the broker does.
+        self.assertIn(client.response("OffsetCommit", 8)["topics"][0]["partitions"][0]["error_code"], COORDINATOR_BUSY)
+
+    def test_a_summary_has_its_author_and_the_names_that_the_user_may_see(self):
+        node = self.enterContext(SecuredCluster(1)).nodes[0]
+        cli(node, "user", "set", "alice", stdin=b"wonderland\n")
+        cli(node, "acl", "allow", "alice", "describe", "cluster", "group:g-11")
+        configs = [{"name": "share.auto.offset.reset", "value": "earliest"}]
+        resources = [{"resource_type": 32, "resource_name": f"g-{at:02}", "configs": configs} for at in range(40)]
+        with contextlib.closing(Connection(node.port)) as client:
+            client.succeed("IncrementalAlterConfigs", 1, {"resources": resources})
+        console = Console(node.admin)
+        wait_until(lambda: console.log_in("alice", "wonderland"))
+
+        def seen():
+            events = console.call("Events", HOUR)
+            return [(one["text"], one.get("authors")) for one in events if one["kind"] == "setting"]
+
+        text = "30 more groups changed: share.auto.offset.reset (among them g-11)"
+        wait_until(lambda: seen() == [(text, "User:ANONYMOUS from 127.0.0.1 with wire")])
 
     def test_values_and_authors_need_their_rights_and_no_secret_is_kept(self):
         cluster = self.enterContext(SecuredCluster(2))
@@ -146,7 +211,7 @@ class Events(unittest.TestCase):
         self.assertEqual(seen(2, topic, "History"), [(None, None)], "a browser that may not read settings gets these")
         wait_until(lambda: seen(2, "The quota of user=bob") == [("request_percentage: (not set) → 7", author)])
         hidden = "listener.name.later.ssl.key.password: (not set) → (hidden)"
-        self.assertEqual(seen(2, "Broker 2 changed"), [(hidden, author)])
+        wait_until(lambda: seen(2, "Broker 2 changed") == [(hidden, author)])
         second.stop()
         self.assertIn(hidden, run(OTTLA, "inspect", str(file_of(second))).stdout.decode())
         self.assertNotIn(b"hush-hush", file_of(second).read_bytes())

@@ -220,7 +220,9 @@ void print_console_history(std::string_view text, Report& report) {
     std::multimap<WallTime, const console::history::ClusterEvent*> by_time;
     for (const auto& event : history->events) by_time.emplace(event.time, &event);
     for (const auto& [time, event] : by_time)
-        report.row({time.value(), event->kind, event->text, event->values, event->authors});
+        report.row({time.value(), event->kind,
+                    console::history::text_with_names(*event, event->names), event->values,
+                    event->authors});
 }
 
 /// For a file under another name: what its first lines look like.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -19,8 +20,11 @@ public:
         change_.from = context.image().end;
     }
 
+    /// It keeps the first subjects in sorted order, because those get events of their own.
     void add(std::string subject) {
-        if (change_.subjects.size() < kMaxSubjects) change_.subjects.insert(std::move(subject));
+        change_.subjects.insert(std::move(subject));
+        if (change_.subjects.size() > kMaxSubjects)
+            change_.subjects.erase(std::prev(change_.subjects.end()));
     }
     Task<> send() {
         if (change_.subjects.empty()) co_return;

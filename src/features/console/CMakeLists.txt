@@ -3,8 +3,8 @@ ottla_module(console PROTOCOL COLD
         change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
         schema_calls.cc traffic_history.cc
     UNIT command_calls.cc history_calls.cc queue_calls.cc user_client.cc
-        history/cluster_events.cc history/event_log.cc history/history_file.cc history/history_store.cc
-        history/node_sampler.cc history/recorder.cc history/time_series.cc)
+        history/cluster_events.cc history/event_log.cc history/fault_watcher.cc history/history_file.cc
+        history/history_store.cc history/node_sampler.cc history/recorder.cc history/time_series.cc)
 
 file(GLOB assets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/assets/*)
 list(APPEND assets ${CHART_JS})

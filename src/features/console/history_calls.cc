@@ -7,6 +7,7 @@
 #include <map>
 #include <ranges>
 #include <string>
+#include <vector>
 
 #include "base/json_writer.h"
 #include "base/time_slice.h"
@@ -51,6 +52,16 @@ Result<Steps> steps_in(const Json& params, WallTime now) {
     return Steps{((now.value() / step) - (span / step) + 1) * step, step, span / step};
 }
 
+std::string visible_text(const history::ClusterEvent& event, const Caller& caller) {
+    std::vector<std::string> names = event.names;
+    // The event itself needs the right on the cluster.
+    if (event.names_type != security::ResourceType::cluster)
+        std::erase_if(names, [&](const std::string& name) {
+            return !caller.may_describe(event.names_type, name);
+        });
+    return history::text_with_names(event, names);
+}
+
 void write_details(const history::ClusterEvent& event, const Caller& caller, JsonWriter& out) {
     if (!event.values.empty() &&
         caller.services().metadata.access().allow(
@@ -72,7 +83,7 @@ Task<> write_events(const history::EventLog& log,
         for (const history::ClusterEvent& event : events) {
             if (event.time < from || !caller.may_describe(event.type, event.resource)) continue;
             out.open('{').key("time").number(event.time.value()).key("kind").text(kind);
-            out.key("text").text(event.text).key("subject").text(event.subject);
+            out.key("text").text(visible_text(event, caller)).key("subject").text(event.subject);
             out.key("from").number(event.from.value()).key("to").number(event.to.value());
             if (with_details) write_details(event, caller, out);
             out.close('}');

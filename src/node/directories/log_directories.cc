@@ -301,6 +301,10 @@ std::vector<storage::KeptLog> LogDirectories::kept_logs() const {
     return logs;
 }
 
+bool LogDirectories::was_any_clean() const {
+    return std::ranges::any_of(directories_, [](const auto& one) { return one->was_clean(); });
+}
+
 BrokerEpoch LogDirectories::previous_broker_epoch() const {
     if (!offline_.empty()) return BrokerEpoch{-1};
     const BrokerEpoch first = directories_.front()->previous_broker_epoch();

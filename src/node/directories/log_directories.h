@@ -61,6 +61,8 @@ public:
     [[nodiscard]] std::vector<storage::FoundLog> absent_logs() const;
     [[nodiscard]] std::vector<storage::FoundCopy> copies() const;
     [[nodiscard]] std::vector<storage::KeptLog> kept_logs() const;
+    /// The previous run has closed a directory cleanly. An added or failed one says nothing about that run.
+    [[nodiscard]] bool was_any_clean() const;
     /// -1 unless every directory was closed cleanly by the same incarnation.
     [[nodiscard]] BrokerEpoch previous_broker_epoch() const;
 

@@ -317,7 +317,8 @@ class Failures(BrowserTest):
         self.see("The cluster is healthy")
         third.kill()
         self.see("Broker 3 is down", "1 partition without a leader", "ottla broker drain 3", "under-replicated")
-        self.see("Voter 3 is lagging or down")
+        self.see("Voter 3 is lagging or down", "1 partition has no leader", "peak ≥")
+        expect(self.row("Node 3")).to_contain_text("Unreachable")
         self.screenshot("one-down")
         page.get_by_role("link", name="See the topics").first.click()
         self.see("1 offline", "3 under-replicated")
@@ -332,6 +333,11 @@ class Failures(BrowserTest):
         self.go("overview")
         self.see("There is no active controller", "Node 1 is not ready", "Broker 2")
         self.screenshot("two-down")
+        self.go("history")
+        for text in ("There is no active controller", "Broker 2 does not respond"):
+            expect(self.row(text).first).to_contain_text("seen by broker 1")
+        self.see("Broker 3 was fenced without a controlled shutdown")
+        page.screenshot(path=SCREENSHOTS / "history-two-down.png", full_page=True)
         first.kill()
         self.see("does not respond")
 

@@ -11,6 +11,7 @@ class AbsentNode final : public broker::NodeView {
 public:
     [[nodiscard]] health::Phase phase() const override { return health::Phase::starting; }
     [[nodiscard]] Task<health::NodeState> state() const override { co_return health::NodeState(); }
+    [[nodiscard]] Task<bool> had_clean_shutdown() const override { co_return true; }
     [[nodiscard]] broker::Protections protections() const override { return {}; }
     [[nodiscard]] Task<broker::TrashListing> trash(Uuid /*held*/) const override {
         co_return broker::TrashListing();

@@ -93,6 +93,7 @@ export function trafficCards({ rates: [bytesIn, recordsIn, bytesOut], unknown })
     ["Records produced", recordsIn, "records", recordRate],
     ["Consumed", bytesOut, "out", byteRate],
   ];
+  const gaps = unknown.filter(Boolean).length;
   return cards.map(([label, values, kind, format]) =>
     h(
       "div",
@@ -102,7 +103,7 @@ export function trafficCards({ rates: [bytesIn, recordsIn, bytesOut], unknown })
       h(
         "div",
         "detail",
-        `peak ${format(Math.max(...values))} in 5 min${unknown.includes(true) ? "; gray is unknown" : ""}`,
+        `peak ${atLeast(format(Math.max(...values)), gaps)} in 5 min${gaps > 0 ? "; gray is unknown" : ""}`,
       ),
       chart(values, unknown, kind, format),
     ),

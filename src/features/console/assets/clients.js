@@ -3,7 +3,18 @@
 
 import { call, checked } from "./api.js";
 import { h, link, show } from "./dom.js";
-import { byteRate, bytes, capitalized, count, cpu, duration, latency, recordRate, timeInSeconds } from "./format.js";
+import {
+  byteRate,
+  bytes,
+  capitalized,
+  count,
+  cpu,
+  duration,
+  latency,
+  plural,
+  recordRate,
+  timeInSeconds,
+} from "./format.js";
 import { InputError } from "./input.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, definitions, field, notice, openChange, rowButton, select } from "./widgets.js";
@@ -131,7 +142,7 @@ export function clientTable(page, topic) {
       "name",
       (client) => [
         h("div", "strong", client.clientId || "(no id)", client.isCut && "…"),
-        client.idCount > 0 && h("div", "muted help", `${count(client.idCount)} ids like ${client.sampleId}`),
+        client.idCount > 0 && h("div", "muted help", `${plural(client.idCount, "id")} like ${client.sampleId}`),
         h("div", "muted help", client.principal),
         h("div", "narrow", h("div", "muted help", client.host), problems(client), quota(client)),
       ],

@@ -65,7 +65,7 @@ export function capitalized(text) {
 }
 
 /**
- * @param {number} amount
+ * @param {Amount} amount
  * @param {string} noun
  */
 export function plural(amount, noun) {

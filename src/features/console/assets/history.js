@@ -215,7 +215,9 @@ function historyCharts(page, subjects, { params, draw, node, absent, onMarks }) 
     if (age > HOUR && spanMs < Number(span.value)) return refresh();
     const shown = parts.filter((part) => node === undefined || part.node === node);
     const times = timesOf(parts);
-    const marks = mergeEvents(onMarks ? await detailedEvents(parts, spanMs) : parts.map(({ result }) => result.events));
+    const events = onMarks ? await detailedEvents(parts, spanMs) : parts.map(({ result }) => result.events);
+    const nodes = parts.map((part) => part.node);
+    const marks = mergeEvents(events, nodes);
     const frame = { times, marks, unknown: unknownSteps(shown, times, node !== undefined) };
     subjects.forEach((subject, at) => {
       const [own, lines] = draw?.(shown, subject, frame) ?? [{ times, marks }, brokerLines(shown, subject[0], times)];

@@ -68,6 +68,11 @@ function brokerTable() {
   return new Table(columns, { empty: "No broker has registered yet." });
 }
 
+/** As for the health check of the voters. */
+const FETCH_OVERDUE_MS = 2500;
+/** @type {Record<string, import("./widgets.js").Tone>} */
+const ROLE_TONES = { Leader: "info", Follower: "plain" };
+
 /** @typedef {{id: number, role: string, behind?: number, silent?: number}} Voter */
 
 /** @returns {Promise<Voter[]>} */
@@ -77,9 +82,10 @@ async function loadQuorum() {
   /** @type {import("./api.js").Message[]} */
   const voters = state.currentVoters;
   const now = Math.max(...voters.map((voter) => voter.lastFetchTimestamp));
+  const follower = (/** @type {number} */ fetched) => (now - fetched < FETCH_OVERDUE_MS ? "Follower" : "Unreachable");
   return voters.map(({ replicaId: id, logEndOffset: end, lastFetchTimestamp: fetched }) => ({
     id,
-    role: id === state.leaderId ? "Leader" : "Follower",
+    role: id === state.leaderId ? "Leader" : follower(fetched),
     behind: end < 0 ? undefined : Math.max(0, state.highWatermark - end),
     silent: id === state.leaderId || fetched < 0 ? undefined : (now - fetched) / 1000,
   }));
@@ -95,7 +101,7 @@ export function overviewPage(page) {
   /** @type {import("./table.js").Column<Voter>[]} */
   const columns = [
     { title: "Controller", sort: ({ id }) => id, cell: ({ id }) => `Node ${id}` },
-    { title: "Role", cell: ({ role }) => badge(role === "Leader" ? "info" : "plain", role) },
+    { title: "Role", cell: ({ role }) => badge(ROLE_TONES[role] ?? "bad", role) },
     numbers("Records behind", ({ behind }) => behind),
     numbers(
       "Last fetch",
@@ -140,7 +146,7 @@ export function overviewPage(page) {
       stat(
         "Brokers ready",
         `${all.filter(({ report }) => report?.isReady).length} of ${all.length}`,
-        `${count(total("ottla_connections"))} connections`,
+        plural(total("ottla_connections"), "connection"),
       ),
       stat("Topics", count(local.value("ottla_cluster_topics")), link("Browse topics", "topics")),
       stat(
@@ -208,7 +214,7 @@ export function brokerPage(page, id) {
     show(health, nodeNotices(report));
     show(
       stats,
-      stat("Leaders", count(value("ottla_leaders")), `${count(value("ottla_followers"))} followers`),
+      stat("Leaders", count(value("ottla_leaders")), plural(value("ottla_followers"), "follower")),
       stat(
         "Connections",
         count(value("ottla_connections")),

@@ -5,7 +5,7 @@ import { runsOf } from "./charts.js";
 import { h, show } from "./dom.js";
 import { byteRate, count, percent, timeInSeconds } from "./format.js";
 
-/** @typedef {{time: number, kind: string, text: string, values?: string, authors?: string}} Mark */
+/** @typedef {{time: number, kind: string, text: string, values?: string, authors?: string, seenBy?: number[]}} Mark */
 /** @typedef {{label: string, color: number, values: (number | null)[], isSum?: boolean}} Line */
 /**
  * @typedef {object} Frame

@@ -5,8 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <type_traits>
 #include <utility>
 
@@ -27,6 +29,38 @@ constexpr size_t kMaxValueBytes = 100;
 /// An event about a longer name is left out, because its ACLs are found by the whole name.
 constexpr size_t kMaxResourceBytes = 255;
 
+std::string partitions_text(size_t count) {
+    return fmt::format("{} partition{}", count, count == 1 ? "" : "s");
+}
+
+/// The event of one resource.
+struct ResourceEvent {
+    std::string name;
+    ClusterEvent event;
+    std::vector<std::string> settings{};
+};
+
+/// Adds the first events of one type of resource, and sums up the others: "590 more `what`".
+void add_summed_up(std::vector<ResourceEvent> all, std::string_view what, Events& events) {
+    // A summary never stands for only one.
+    const size_t kept = all.size() > kMaxEventsAtOnce + 1 ? kMaxEventsAtOnce : all.size();
+    for (size_t i = 0; i < kept; ++i) events.push_back(std::move(all[i].event));
+    if (kept == all.size()) return;
+    ClusterEvent summary{.kind = all.back().event.kind,
+                         .text = fmt::format("{} more {}", all.size() - kept, what),
+                         .subject = fmt::format("more {}", what),
+                         .names_type = all.back().event.type};
+    std::set<std::string> settings;
+    for (size_t i = kept; i < all.size(); ++i) {
+        if (summary.names.size() < kMaxEventNames) summary.names.push_back(all[i].name);
+        summary.subject_hashes.push_back(std::hash<std::string>()(all[i].event.subject));
+        settings.insert(all[i].settings.begin(), all[i].settings.end());
+    }
+    std::ranges::sort(summary.subject_hashes);
+    if (!settings.empty()) summary.text += fmt::format(": {}", fmt::join(settings, ", "));
+    events.push_back(std::move(summary));
+}
+
 void add_brokers(const MetadataImage& before, const MetadataImage& after, Events& events) {
     for (const auto& [id, broker] : after.brokers) {
         const metadata::Broker* const old = before.broker(id);
@@ -34,7 +68,9 @@ void add_brokers(const MetadataImage& before, const MetadataImage& after, Events
         if (old == nullptr || old->incarnation != broker->incarnation) {
             what = old == nullptr ? "joined" : "restarted";
         } else if (old->fenced != broker->fenced) {
-            what = broker->fenced ? "stopped or was fenced" : "was unfenced";
+            what = broker->in_controlled_shutdown ? "shut down"
+                                                  : "was fenced without a controlled shutdown";
+            if (!broker->fenced) what = "was unfenced";
         }
         if (!what.empty())
             events.push_back({"restart", fmt::format("Broker {} {}", id.value(), what),
@@ -55,11 +91,9 @@ void add_leaders(const MetadataImage& before, const MetadataImage& after, Events
         }
     }
     if (elected > 0)
-        events.push_back(
-            {"election", fmt::format("{} partition(s) got a new leader", elected), "leaders"});
+        events.push_back({"election", partitions_text(elected) + " got a new leader", "leaders"});
     if (lost > 0)
-        events.push_back(
-            {"election", fmt::format("{} partition(s) lost their leader", lost), "offline"});
+        events.push_back({"election", partitions_text(lost) + " went offline", "offline"});
 }
 
 /// By name, the value before and after. Nothing means that it is not set.
@@ -99,11 +133,12 @@ const Setting* find_setting(metadata::ResourceType type, std::string_view name) 
     return row == nullptr ? find_broker_setting(name) : row;
 }
 
-ClusterEvent setting_event(std::string_view owner,
-                           std::string subject,
-                           const Changes& changes,
-                           const auto& is_secret) {
-    std::vector<std::string_view> names;
+ResourceEvent setting_event(std::string_view noun,
+                            const std::string& resource,
+                            std::string subject,
+                            const Changes& changes,
+                            const auto& is_secret) {
+    std::vector<std::string> names;
     std::vector<std::string> values;
     for (const auto& [name, change] : changes) {
         const auto shown = [&](const std::optional<std::string>& value) -> std::string {
@@ -115,19 +150,24 @@ ClusterEvent setting_event(std::string_view owner,
         values.push_back(
             fmt::format("{}: {} → {}", name, shown(change.first), shown(change.second)));
     }
-    return {"setting", fmt::format("{} changed: {}", owner, fmt::join(names, ", ")),
-            std::move(subject), fmt::to_string(fmt::join(values, "; "))};
+    ClusterEvent event{"setting",
+                       fmt::format("{}{} changed: {}", noun, resource, fmt::join(names, ", ")),
+                       std::move(subject), fmt::to_string(fmt::join(values, "; "))};
+    return {resource.empty() ? "<default>" : resource, std::move(event), std::move(names)};
 }
 
 Events setting_events(const MetadataImage& before,
                       const MetadataImage& after,
                       const std::vector<std::string>& sensitive) {
     using enum metadata::ResourceType;
-    Events events;
+    std::vector<ResourceEvent> quotas;
+    std::vector<ResourceEvent> brokers;
+    std::vector<ResourceEvent> groups;
+    std::vector<ResourceEvent> topics;
     for (const auto& [entity, changes] :
          changes_between(before.client_quotas, after.client_quotas)) {
         const std::string subject = ottla::broker::quota_subject(entity);
-        events.push_back(setting_event("The quota of " + subject, subject, changes,
+        quotas.push_back(setting_event("The quota of ", subject, subject, changes,
                                        [](const std::string& /*name*/) { return false; }));
     }
     for (const auto& [resource, changes] : changes_between(before.configs, after.configs)) {
@@ -137,48 +177,50 @@ Events setting_events(const MetadataImage& before,
             return row == nullptr || row->type == SettingType::password ||
                    std::ranges::count(sensitive, setting) > 0;
         };
-        const auto add = [&](std::string_view owner, security::ResourceType type) {
-            ClusterEvent& event = events.emplace_back(
-                setting_event(std::string(owner) + name, ottla::broker::settings_subject(resource),
-                              changes, is_secret));
-            event.type = type;
-            if (type != security::ResourceType::cluster) event.resource = name;
+        const auto event_of = [&](std::string_view noun, security::ResourceType type) {
+            ResourceEvent one = setting_event(noun, name, ottla::broker::settings_subject(resource),
+                                              changes, is_secret);
+            one.event.type = type;
+            if (type != security::ResourceType::cluster) one.event.resource = name;
+            return one;
         };
         if (resource.type == broker)
-            add(name.empty() ? "All brokers" : "Broker ", security::ResourceType::cluster);
+            brokers.push_back(event_of(name.empty() ? "All brokers" : "Broker ",
+                                       security::ResourceType::cluster));
         if (resource.type == group && name.size() <= kMaxResourceBytes)
-            add("Group ", security::ResourceType::group);
+            groups.push_back(event_of("Group ", security::ResourceType::group));
         if (resource.type == topic && before.topic(name) && after.topic(name))
-            add("Topic ", security::ResourceType::topic);
+            topics.push_back(event_of("Topic ", security::ResourceType::topic));
     }
-    if (const size_t count = events.size(); count > kMaxEventsAtOnce) {
-        events.resize(kMaxEventsAtOnce);
-        events.push_back(
-            {"setting",
-             fmt::format("The settings of {} more resources changed", count - kMaxEventsAtOnce),
-             "settings"});
-    }
+    Events events;
+    add_summed_up(std::move(quotas), "quotas changed", events);
+    add_summed_up(std::move(brokers), "brokers changed", events);
+    add_summed_up(std::move(groups), "groups changed", events);
+    add_summed_up(std::move(topics), "topics changed", events);
     return events;
 }
 
 void add_deletions(const MetadataImage& before, const MetadataImage& after, Events& events) {
-    size_t count = 0;
+    std::vector<ResourceEvent> deleted;
     for (const auto& [name, topic] : before.topics) {
-        if (after.topics_by_id.contains(topic->id) || ++count > kMaxEventsAtOnce) continue;
-        events.push_back({.kind = "topic",
-                          .text = fmt::format("Topic {} was deleted, with {} partition(s)", name,
-                                              topic->partitions.size()),
-                          .subject = broker::deletion_subject(name),
-                          .type = security::ResourceType::topic,
-                          .resource = name});
+        if (after.topics_by_id.contains(topic->id)) continue;
+        ClusterEvent event{.kind = "topic",
+                           .text = fmt::format("Topic {} was deleted, with {}", name,
+                                               partitions_text(topic->partitions.size())),
+                           .subject = broker::deletion_subject(name),
+                           .type = security::ResourceType::topic,
+                           .resource = name};
+        deleted.push_back({name, std::move(event)});
     }
-    if (count > kMaxEventsAtOnce)
-        events.push_back({"topic",
-                          fmt::format("{} more topics were deleted", count - kMaxEventsAtOnce),
-                          "deletions"});
+    add_summed_up(std::move(deleted), "topics were deleted", events);
 }
 
 }  // namespace
+
+std::string text_with_names(const ClusterEvent& event, const std::vector<std::string>& names) {
+    if (names.empty()) return event.text;
+    return fmt::format("{} (among them {})", event.text, fmt::join(names, ", "));
+}
 
 Events events_between(const MetadataImage& before,
                       const MetadataImage& after,

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@ namespace ottla::console::history {
 
 inline constexpr std::array<std::string_view, 5> kEventKinds{"disk", "election", "restart",
                                                              "setting", "topic"};
+inline constexpr size_t kMaxEventNames = 10;
 
 struct ClusterEvent {
     /// One of kEventKinds.
@@ -32,13 +34,24 @@ struct ClusterEvent {
     std::string resource{security::kCluster};
     /// Who has requested it, if this broker served the request.
     std::string authors{};
-    /// The ends of the two images. The page takes events with the same subject and overlapping ranges for one.
+    /// The ends of the two images. The page takes events with the same subject and overlapping ranges for one. Both are 0
+    /// for what a broker has observed itself, and the page then compares the times.
     Offset from{0};
     Offset to{0};
     WallTime time{0};
 
+    // Of an event that sums up the changes of many resources.
+    /// The first kMaxEventNames of them. Each is shown to the users who may describe it.
+    std::vector<std::string> names{};
+    security::ResourceType names_type = security::ResourceType::cluster;
+    /// The sorted hashes of all their subjects, by which their authors are found. They are not saved.
+    std::vector<size_t> subject_hashes{};
+
     bool operator==(const ClusterEvent&) const = default;
 };
+
+/// The text, with those of its names that are given.
+std::string text_with_names(const ClusterEvent& event, const std::vector<std::string>& names);
 
 /// Without their time. Mass changes are summed up. `sensitive` names more settings whose values are left out.
 std::vector<ClusterEvent> events_between(const metadata::MetadataImage& before,

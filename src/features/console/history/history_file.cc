@@ -34,12 +34,19 @@ void write_entries(const TopSeries::Entries& entries, protocol::Writer& out) {
     }
 }
 
+void write_texts(const auto& texts, protocol::Writer& out) {
+    out.array_size(texts.size(), kLengths);
+    for (const std::string& text : texts) out.string(text, kLengths);
+}
+
 void write_event(const ClusterEvent& event, protocol::Writer& out) {
     out.int64(event.time.value());
     out.int64(event.from.value());
     out.int64(event.to.value());
     out.int8(std::to_underlying(event.type));
     for (const auto text : kEventTexts) out.string(event.*text, kLengths);
+    out.int8(std::to_underlying(event.names_type));
+    write_texts(event.names, out);
 }
 
 size_t read_count(protocol::Reader& in, size_t max) {
@@ -73,17 +80,24 @@ TopSeries::Entries read_entries(protocol::Reader& in, size_t max_names, size_t s
     return entries;
 }
 
+security::ResourceType read_resource_type(protocol::Reader& in) {
+    const security::ResourceType type{in.int8()};
+    if (type < security::ResourceType::topic || type > security::ResourceType::cluster)
+        in.fail("a resource type is unknown");
+    return type;
+}
+
 ClusterEvent read_event(protocol::Reader& in) {
-    using security::ResourceType;
     ClusterEvent event;
     event.time = read_time(in);
     event.from = Offset{in.int64()};
     event.to = Offset{in.int64()};
-    event.type = ResourceType{in.int8()};
+    event.type = read_resource_type(in);
     for (const auto text : kEventTexts) event.*text = read_text(in, EventLog::kMaxTextBytes);
-    if (event.type < ResourceType::topic || event.type > ResourceType::cluster ||
-        std::ranges::count(kEventKinds, event.kind) == 0)
-        in.fail("an event is of an unknown kind");
+    event.names_type = read_resource_type(in);
+    for (size_t left = read_count(in, kMaxEventNames); left > 0; --left)
+        event.names.push_back(read_text(in, EventLog::kMaxTextBytes));
+    if (std::ranges::count(kEventKinds, event.kind) == 0) in.fail("an event is of an unknown kind");
     return event;
 }
 
@@ -103,6 +117,7 @@ Buffer encode_history(const SavedHistory& history) {
     write_entries(history.groups, out);
     out.array_size(history.events.size(), kLengths);
     for (const ClusterEvent& event : history.events) write_event(event, out);
+    write_texts(history.faults, out);
     Chain body = out.finish();
     uint32_t crc = 0;
     for (const Buffer& piece : body.pieces()) crc = crc32c(crc, piece.span());
@@ -132,6 +147,8 @@ Result<SavedHistory> decode_history(const Buffer& bytes) {
     history.groups = read_entries(in, kMaxGroups, 1);
     for (size_t left = read_count(in, kEventKinds.size() * EventLog::kMaxEvents); left > 0; --left)
         history.events.push_back(read_event(in));
+    for (size_t left = read_count(in, EventLog::kMaxFaults); left > 0; --left)
+        history.faults.insert(read_text(in, EventLog::kMaxTextBytes));
     TRY_STATUS(in.finished());
     return history;
 }

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ struct SavedHistory {
     TopSeries::Entries topics{};
     TopSeries::Entries groups{};
     std::vector<ClusterEvent> events{};
+    /// EventLog::faults.
+    std::set<std::string> faults{};
 };
 
 Buffer encode_history(const SavedHistory& history);

@@ -6,17 +6,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "base/settings/access.h"
-#include "base/settings/logs.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
 #include "ottla/workers.h"
 #include "shard/metadata_view.h"
-#include "storage/directory/log_store.h"
 
 namespace ottla::console::history {
 
@@ -25,8 +22,6 @@ namespace {
 /// With more committed offsets, the lag is measured less often than it is recorded.
 constexpr size_t kPartitionsPerStep = 5000;
 constexpr Duration kEventInterval = std::chrono::seconds(1);
-/// A disk counts as slow for longer than this.
-constexpr Duration kDiskInterval = std::chrono::seconds(2);
 constexpr Duration kSaveInterval = std::chrono::seconds(30);
 /// After a new event.
 constexpr Duration kMinSaveInterval = std::chrono::seconds(5);
@@ -56,17 +51,6 @@ TopSeries::Sample thinned(TopSeries::Sample all,
     return sample;
 }
 
-bool is_full(const DiskSpace& space, int64_t reserve_bytes) {
-    const auto bytes = [](uint64_t count) {
-        return static_cast<int64_t>(std::min<uint64_t>(count, INT64_MAX));
-    };
-    const auto condition = health::judge_disk({.directory = {},
-                                               .total_bytes = bytes(space.size),
-                                               .free_bytes = bytes(space.free),
-                                               .reserve_bytes = reserve_bytes});
-    return condition && health::severity_of(*condition) == health::Verdict::broken;
-}
-
 Task<TopSeries::Entries> copy_entries(Runtime& runtime, const TopSeries& top) {
     TopSeries::Entries copy;
     TimeSlice slice(runtime);
@@ -83,25 +67,27 @@ Task<TopSeries::Entries> copy_entries(Runtime& runtime, const TopSeries& top) {
 
 void Recorder::start() {
     started_at_ = frontend_.runtime().wall_time();
-    events_.add({.kind = "restart",
-                 .text = fmt::format("Broker {} started", frontend_.services().node.id.value()),
-                 .time = started_at_});
-    background_.spawn(until_stopped(record_slow_disks()));
-    background_.spawn(until_stopped(record_full_disks()));
     background_.spawn(record_events());
     background_.spawn(restore_and_record());
 }
 
 Task<> Recorder::restore_and_record() {
     std::optional<SavedHistory> saved = co_await store_.load();
+    const bool was_clean = co_await node_view_.had_clean_shutdown();
+    // A first start follows no shutdown at all.
+    events_.add({.kind = "restart",
+                 .text = fmt::format("Broker {} started{}", frontend_.services().node.id.value(),
+                                     saved && !was_clean ? " after an unclean shutdown" : ""),
+                 .time = started_at_});
     if (saved) {
         started_at_ = std::min(started_at_, saved->started_at);
         node_.merge(saved->node);
         topics_.restore(std::move(saved->topics));
         groups_.restore(std::move(saved->groups));
-        events_.add_earlier(std::move(saved->events));
+        events_.add_earlier(std::move(saved->events), std::move(saved->faults));
     }
     is_restored_ = true;
+    faults_.start();
     // Apart, so that a hung disk or a silent leader leaves a gap only in its own series.
     background_.spawn(until_stopped(record_node()));
     background_.spawn(until_stopped(record_traffic()));
@@ -111,6 +97,7 @@ Task<> Recorder::restore_and_record() {
 
 Task<> Recorder::stop() {
     co_await background_.close();
+    co_await faults_.stop();
     if (std::exchange(is_restored_, false)) (void)co_await save();
 }
 
@@ -183,48 +170,6 @@ Task<Status> Recorder::record_groups() {
     }
 }
 
-void Recorder::add_disk_event(std::string_view directory, std::string_view what) {
-    events_.add({.kind = "disk",
-                 .text = fmt::format("The disk of {} on broker {} {}", directory,
-                                     frontend_.services().node.id.value(), what),
-                 .time = frontend_.runtime().wall_time()});
-}
-
-Task<Status> Recorder::record_slow_disks() {
-    std::set<std::string> slow;
-    while (true) {
-        CO_TRY_STATUS(co_await background_.sleep_for(kDiskInterval));
-        const health::NodeState node = co_await node_view_.state();
-        for (const health::DiskSpeed& disk : node.disk_speeds) {
-            const bool is_slow = disk.slow_commit_ms > 0;
-            const bool has_changed =
-                is_slow ? slow.insert(disk.directory).second : slow.erase(disk.directory) > 0;
-            if (has_changed) add_disk_event(disk.directory, is_slow ? "turned slow" : "recovered");
-        }
-    }
-}
-
-Task<Status> Recorder::record_full_disks() {
-    const broker::Services& services = frontend_.services();
-    constexpr std::string_view kWritable = "has free space again";
-    std::map<std::string, std::string_view> states;
-    while (true) {
-        CO_TRY_STATUS(co_await background_.sleep_for(kDiskInterval));
-        for (const storage::DirectoryUse& use : services.store.uses(/*with_logs=*/false)) {
-            std::string_view state = "is offline";
-            if (!use.is_offline) {
-                const Result<DiskSpace> space = co_await services.ports.files.space(use.log_dir);
-                if (!space) continue;
-                const int64_t reserve =
-                    services.metadata.settings().number(setting::kOttlaDiskReserveBytes);
-                state = is_full(*space, reserve) ? "is full, and rejects writes" : kWritable;
-            }
-            std::string_view& known = states.try_emplace(use.log_dir, kWritable).first->second;
-            if (std::exchange(known, state) != state) add_disk_event(use.log_dir, state);
-        }
-    }
-}
-
 Task<> Recorder::record_events() {
     const broker::MetadataView& view = frontend_.services().metadata;
     const std::vector<std::string> sensitive =
@@ -269,6 +214,7 @@ Task<size_t> Recorder::save() {
         }
         co_await runtime.yield();
     }
+    history.faults = events_.faults();
     co_return co_await store_.save(std::move(history));
 }
 

@@ -8,12 +8,12 @@
 
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "base/background.h"
 #include "contracts/lag_report.h"
 #include "contracts/node_view.h"
 #include "features/console/history/event_log.h"
+#include "features/console/history/fault_watcher.h"
 #include "features/console/history/history_store.h"
 #include "features/console/history/node_sampler.h"
 #include "features/console/history/time_series.h"
@@ -36,7 +36,8 @@ public:
           node_view_(node_view),
           store_(frontend.services()),
           background_(frontend.runtime()),
-          metadata_changed_(frontend.runtime()) {}
+          metadata_changed_(frontend.runtime()),
+          faults_(frontend.services(), node_view, events_) {}
 
     void start();
     /// Saves the history a last time.
@@ -62,9 +63,6 @@ private:
     Task<Status> record_traffic();
     Task<Status> record_groups();
     Task<> record_events();
-    Task<Status> record_slow_disks();
-    Task<Status> record_full_disks();
-    void add_disk_event(std::string_view directory, std::string_view what);
     Task<Status> keep_saved();
     /// Returns the size of the file.
     Task<size_t> save();
@@ -83,6 +81,7 @@ private:
     TopSeries topics_{kMaxTopics, Summary::mean, 0};
     TopSeries groups_{kMaxGroups, Summary::peak, kNoValue};
     EventLog events_;
+    FaultWatcher faults_;
 };
 
 }  // namespace ottla::console::history

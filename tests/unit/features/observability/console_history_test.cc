@@ -52,6 +52,61 @@ TEST(ClusterEvents, HaveTheValuesOfSettingsButNoSecret) {
     EXPECT_FALSE(events[0].text.contains("000")) << "the text needs no right to read settings";
 }
 
+TEST(ClusterEvents, TellACleanStopFromAFailure) {
+    const auto with_broker = [](bool is_fenced, bool is_stopping) {
+        auto node = std::make_shared<metadata::Broker>();
+        node->fenced = is_fenced;
+        node->in_controlled_shutdown = is_stopping;
+        metadata::MetadataImage image;
+        image.brokers = image.brokers.with(BrokerId{2}, std::move(node));
+        return image;
+    };
+    const auto live = with_broker(false, false);
+    EXPECT_EQ(events_between(live, with_broker(true, true), {}).at(0).text, "Broker 2 shut down");
+    EXPECT_EQ(events_between(live, with_broker(true, false), {}).at(0).text,
+              "Broker 2 was fenced without a controlled shutdown");
+}
+
+TEST(ClusterEvents, ASummaryNamesResourcesAndTheAuthorsOfAllOfThem) {
+    metadata::MetadataImage image;
+    EventLog log;
+    for (int i = 100; i < 700; ++i) {
+        const metadata::ConfigResource group{metadata::ResourceType::group, std::to_string(i)};
+        const Offset from = image.end;
+        image = with_settings(image, group, {{"share.auto.offset.reset", "earliest"}});
+        const std::string author = i == 100 || i == 500 ? "bob" : "alice";
+        log.add_author({{broker::settings_subject(group)}, author, from, image.end}, kNoon);
+    }
+    for (ClusterEvent& event : events_between({}, image, {})) log.add(std::move(event));
+    const auto& events = log.by_kind().at("setting");
+    ASSERT_EQ(events.size(), 11U);
+    EXPECT_EQ(events.front().authors, "bob");
+    const ClusterEvent& summary = events.back();
+    EXPECT_EQ(summary.text, "590 more groups changed: share.auto.offset.reset");
+    ASSERT_EQ(summary.names.size(), kMaxEventNames);
+    EXPECT_EQ(summary.names.front(), "110");
+    EXPECT_EQ(summary.names_type, security::ResourceType::group);
+    EXPECT_EQ(summary.authors, "alice; bob");
+}
+
+TEST(EventLog, AFaultHasOneStartAndOneEndAcrossARestart) {
+    EventLog first;
+    first.set_fault("full/a", false, {.kind = "disk", .text = "never full"});
+    for (int i = 0; i < 2; ++i) first.set_fault("full/a", true, {.kind = "disk", .text = "full"});
+    SavedHistory saved{"cluster", BrokerId{1}, kNoon};
+    saved.events.assign(first.by_kind().at("disk").begin(), first.by_kind().at("disk").end());
+    saved.faults = first.faults();
+    Result<SavedHistory> read = decode_history(encode_history(saved));
+    ASSERT_TRUE(read.has_value());
+    EventLog second;
+    second.add_earlier(read->events, read->faults);
+    for (const bool is_full : {true, false, false})
+        second.set_fault("full/a", is_full, {.kind = "disk", .text = is_full ? "full" : "free"});
+    std::vector<std::string> texts;
+    for (const ClusterEvent& event : second.by_kind().at("disk")) texts.push_back(event.text);
+    EXPECT_EQ(texts, (std::vector<std::string>{"full", "free"}));
+}
+
 TEST(EventLog, NamesTheAuthorWhetherItComesFirstOrLastAndOnlyForItsChange) {
     EventLog log;
     log.add(deletion(0, 10));
@@ -85,8 +140,12 @@ TEST(HistoryFile, HoldsTheLargestHistory) {
                  .subject = text,
                  .values = text,
                  .resource = text.substr(0, 255),
-                 .authors = text.substr(0, EventLog::kMaxTextBytes)});
+                 .authors = text.substr(0, EventLog::kMaxTextBytes),
+                 // A summary comes after ten other events, and only for settings and topics.
+                 .names = std::vector<std::string>(i % 26 == 0 ? kMaxEventNames : 0, text)});
     }
+    for (size_t i = 0; i < EventLog::kMaxFaults; ++i)
+        saved.faults.insert((std::to_string(i) + text).substr(0, EventLog::kMaxTextBytes));
     for (const auto& [kind, events] : log.by_kind())
         saved.events.insert(saved.events.end(), events.begin(), events.end());
     const Buffer file = encode_history(saved);
