@@ -138,7 +138,10 @@ class Events(unittest.TestCase):
         wait_until(lambda: time_of(first, "Broker 2 was fenced without a controlled shutdown") >= restarted - 0.001)
 
     def test_a_commit_that_waits_for_a_dead_replica_gets_a_retriable_error(self):
-        cluster = self.enterContext(LocalCluster())
+        cluster = LocalCluster()
+        for node in cluster.nodes:
+            node.overrides.append("offsets.commit.timeout.ms=600000")
+        self.enterContext(cluster)
         cli(cluster, "produce", "t", stdin=b"x\n")
         cli(cluster, "consume", "t", "--group", "g", "--from-beginning", "--max-messages", "1")
         with contextlib.closing(Connection(cluster.nodes[0].port)) as client:
@@ -149,7 +152,7 @@ class Events(unittest.TestCase):
         client = self.enterContext(contextlib.closing(Connection(coordinator.port, timeout=60)))
         topics = [{"name": "t", "partitions": [{"partition_index": 0, "committed_offset": 0}]}]
         client.request("OffsetCommit", 8, {"group_id": "g", "generation_id_or_member_epoch": -1, "topics": topics})
-        client.socket.shutdown(socket.SHUT_WR)  # It ends the wait, as a stop of the broker does.
+        client.socket.shutdown(socket.SHUT_WR)  # The broker then stops waiting.
         self.assertIn(client.response("OffsetCommit", 8)["topics"][0]["partitions"][0]["error_code"], COORDINATOR_BUSY)
 
     def test_a_summary_has_its_author_and_the_names_that_the_user_may_see(self):
