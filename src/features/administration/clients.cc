@@ -50,6 +50,8 @@ ListedClient row_of(const ClientActivity::Client& client, Instant now) {
                      .host = client.host,
                      .software = client.software,
                      .id_count = static_cast<int64_t>(client.short_lived_ids)};
+    // A source with one id is still that client.
+    if (row.id_count == 1) row.id_count = 0;
     if (row.id_count > 0) row.sample_id = std::exchange(row.client_id, client::kChangingIds);
     set_bytes(row, client.counts, now);
     row.request_rate = client.counts.per_second(ClientActivity::kRequests, now);
