@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/classify.h"
 
+#include "config/peer_options.h"
 #include "protocol/codec.h"
+#include "server/context.h"
 
 namespace ottla::server {
 
@@ -46,6 +48,12 @@ bool may_be_node(const Session& session, const controller::AccessRules& access) 
     return session.is_on_node_listener && !session.is_stranger() &&
            access.allow(session.actor(), security::Operation::cluster_action,
                         security::ResourceType::cluster, security::kCluster);
+}
+
+bool is_internal(const Context& context) {
+    return context.client_id() == broker::kInternalClientId &&
+           context.session.software_name == "ottla" &&
+           may_be_node(context.session, context.access());
 }
 
 RequestClass client_class(ApiKey key) {

@@ -13,8 +13,14 @@
 
 namespace ottla::server {
 
+class Context;
+
 /// True if nothing that is known about the connection rules out another node of the cluster.
 bool may_be_node(const Session& session, const controller::AccessRules& access);
+
+/// Whether a broker sends the request for itself (shard/broker_links.h), so that it does not count as
+/// traffic of clients. This decides only what is counted: quotas and request classes apply as to a client.
+bool is_internal(const Context& context);
 
 /// The class that a request claims on a client listener. An empty `body` has not arrived yet: it is
 /// taken for a broker's if its API could be.

@@ -116,7 +116,8 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     name_activity(request.api->name);
     Context context(frontend_, session, request.header, *request.api, office_);
     context.runs_alone = request.flow == Flow::alone;
-    const bool is_client = office_ == nullptr && !is_between_nodes(request.request_class);
+    const bool is_client =
+        office_ == nullptr && !is_between_nodes(request.request_class) && !is_internal(context);
     const bool is_new_connection = !ClientActivity::is_hash(session.activity_hash);
     if (is_client) context.count_request();
     const Instant began = frontend_.runtime().now();

@@ -8,11 +8,20 @@
 
 namespace ottla::broker {
 
+namespace {
+
+client::ConnectionOptions link_options(const NodeFacts& node) {
+    client::ConnectionOptions options = peer_options(node.to_brokers, node.settings);
+    options.client_id = kInternalClientId;
+    return options;
+}
+
+}  // namespace
+
 BrokerLinks::BrokerLinks(const Services& services)
     : services_(services),
       listener_(peer_listeners(services.node.settings).broker),
-      connections_(services.ports, peer_options(services.node.to_brokers, services.node.settings)) {
-}
+      connections_(services.ports, link_options(services.node)) {}
 
 Task<Result<client::Connection*>> BrokerLinks::to(BrokerId id, Instant deadline) {
     const metadata::MetadataImage& image = services_.metadata.image();

@@ -239,9 +239,10 @@ FetchResponse make_response(const FetchContext& context,
     response.error_code = to_wire(outcome.error);
     response.session_id = outcome.session_id;
     PortableSession::note(context.session, context.feature(), outcome.session_id);
+    const bool is_consumer = !set.caller().is_follower() && !is_internal(context);
     for (size_t i = 0; i < outcome.told.size(); ++i) {
         if (!outcome.told[i]) continue;
-        if (!set.caller().is_follower()) count_item(context, *names[i], set.items()[i]);
+        if (is_consumer) count_item(context, *names[i], set.items()[i]);
         add_item(context, *names[i], set.items()[i], set.caller().committed, response);
     }
     if (current.opens && response.session_id == 0 && !names.empty()) {
@@ -323,12 +324,14 @@ Task<Fetched> fetch_in_session(FetchContext context,
     const Instant began = context.runtime().now();
     const bool has_read = co_await planner.run(set);
     context.session.reads_at_end = set.was_at_end();
-    context.feature()
-        .reader()
-        .stages(request_class == RequestClass::replication)
-        .observe(context.runtime().now() - arrived, planner.read_time());
-    if (!set.caller().is_follower())
-        context.feature().latency(set.has_parked()).observe(context.runtime().now() - began);
+    if (!is_internal(context)) {
+        context.feature()
+            .reader()
+            .stages(request_class == RequestClass::replication)
+            .observe(context.runtime().now() - arrived, planner.read_time());
+        if (!set.caller().is_follower())
+            context.feature().latency(set.has_parked()).observe(context.runtime().now() - began);
+    }
 
     const size_t found_bytes = quota ? set.progress().found_bytes : 0;
     const Charged charged = co_await charge_bytes(context, quota, found_bytes);
@@ -410,7 +413,8 @@ Task<Answer> serve_fetch(Context untyped, Buffer body) {
         std::optional<Chain> frame = co_await poll->wait_and_repeat(context);
         if (frame) {
             FetchStages& stages = context.feature().reader().stages(/*is_follower=*/false);
-            stages.observe(context.runtime().now() - arrived, Duration());
+            if (!is_internal(context))
+                stages.observe(context.runtime().now() - arrived, Duration());
             co_return Answer{.frame = *std::move(frame)};
         }
         body = poll->next_body();

@@ -10,6 +10,7 @@
 #include "features/produce/produce.h"
 #include "server/api_row.h"
 #include "server/by_owner.h"
+#include "server/classify.h"
 #include "server/common.h"
 #include "server/leader_hints.h"
 #include "server/request_counters.h"
@@ -123,6 +124,7 @@ void add_leader_hints(const Context& context, ProduceResponse& response) {
 void count_append(const Context& context,
                   int32_t partition,
                   const replication::Appended& appended) {
+    if (is_internal(context)) return;
     context.count_produced({appended.topic_id, PartitionIndex{partition}}, appended.bytes,
                            static_cast<uint64_t>(appended.end - appended.base_offset));
 }
@@ -132,6 +134,7 @@ void count_rejection(const Context& context,
                      const PartitionAnswer& partition) {
     RequestCounters& counters = context.frontend().counters();
     context.count_error(partition.error_code);
+    if (is_internal(context)) return;
     const metadata::TopicPtr topic = find_topic(context, named.name, named.topic_id);
     const PartitionIndex index{partition.index};
     if (topic && topic->partition(index) != nullptr) {
