@@ -43,10 +43,26 @@ Task<Status> check_knows_epochs(Connection& leader, Topic topic, Instant deadlin
     co_return Status();
 }
 
+Task<Status> check_leads(Connection& leader,
+                         BrokerId id,
+                         protocol::OffsetForLeaderEpochRequest request,
+                         Instant deadline) {
+    CO_TRY(const auto response, co_await leader.call(std::move(request), deadline));
+    for (const auto& topic : response.topics) {
+        const auto moved = std::ranges::find_if(topic.partitions, has_leader_changed);
+        if (moved == topic.partitions.end()) continue;
+        co_return fail(ErrorCode::not_coordinator,
+                       fmt::format("the list would be incomplete: broker {} does not confirm "
+                                   "that it leads {}-{}",
+                                   id.value(), topic.topic, moved->partition));
+    }
+    co_return Status();
+}
+
 }  // namespace
 
 CoordinatorLeaders::CoordinatorLeaders(Client& client, Coordinated what, Instant deadline)
-    : client_(client), deadline_(deadline) {
+    : client_(client), what_(what), deadline_(deadline) {
     topic_.name = what == Coordinated::group ? "__consumer_offsets" : "__transaction_state";
 }
 
@@ -71,32 +87,36 @@ Task<Result<std::vector<BrokerId>>> CoordinatorLeaders::find_leaders() {
 }
 
 // A broker changes a partition's role first, and its metadata and coordinators afterwards. So the
-// metadata shows that a coordinator has started, and the role that it has not stopped.
-Task<Status> CoordinatorLeaders::confirm_leaders() {
-    using Request = protocol::OffsetForLeaderEpochRequest;
-    std::map<BrokerId, Request> requests;
+// metadata shows that a coordinator has started, and the role that it has not stopped. Only Kafka and
+// Ottla up to 0.4.0 need the metadata: they list nothing, and report no error, until it has started.
+Task<Status> CoordinatorLeaders::between_confirmations(Connection& connection,
+                                                       BrokerId id,
+                                                       Task<Status> list) {
+    protocol::OffsetForLeaderEpochRequest request;
+    request.topics.emplace_back().topic = topic_.name;
+    auto& led = request.topics.front().partitions;
     for (const auto& [index, leader] : topic_.leaders) {
-        auto& topics = requests[leader].topics;
-        if (topics.empty()) topics.emplace_back().topic = topic_.name;
+        if (leader != id) continue;
         const int32_t epoch = topic_.epochs[index];
-        topics.front().partitions.push_back(
-            {.partition = index, .current_leader_epoch = epoch, .leader_epoch = epoch});
+        led.push_back({.partition = index, .current_leader_epoch = epoch, .leader_epoch = epoch});
     }
-    for (auto& [leader, request] : requests) {
-        CO_TRY(Connection * connection, co_await client_.broker(leader, deadline_));
-        if (!connection->version_of(Request::kApiKey)) continue;
-        CO_TRY_STATUS(co_await check_knows_epochs(*connection, topic_, deadline_));
-        CO_TRY(const auto response, co_await connection->call(std::move(request), deadline_));
-        for (const auto& topic : response.topics) {
-            const auto moved = std::ranges::find_if(topic.partitions, has_leader_changed);
-            if (moved == topic.partitions.end()) continue;
-            co_return fail(ErrorCode::not_coordinator,
-                           fmt::format("the list would be incomplete: broker {} does not confirm "
-                                       "that it leads {}-{}",
-                                       leader.value(), topic_.name, moved->partition));
-        }
-    }
+    if (led.empty() || !connection.version_of(protocol::ApiKey::offset_for_leader_epoch))
+        co_return co_await std::move(list);
+    std::vector<Task<Status>> calls;
+    calls.push_back(check_knows_epochs(connection, topic_, deadline_));
+    calls.push_back(check_leads(connection, id, request, deadline_));
+    calls.push_back(std::move(list));
+    calls.push_back(check_leads(connection, id, request, deadline_));
+    const std::vector<Status> results = co_await when_all(client_.runtime(), std::move(calls));
+    for (const Status& result : results) CO_TRY_STATUS(result);
     co_return Status();
+}
+
+Status CoordinatorLeaders::list_status(BrokerId id, ErrorCode code) const {
+    if (code == ErrorCode::none) return {};
+    return fail(code, fmt::format("cannot list the {} on broker {}: {}",
+                                  what_ == Coordinated::group ? "groups" : "transactions",
+                                  id.value(), name_of(code)));
 }
 
 }  // namespace ottla::client

@@ -57,32 +57,6 @@ std::map<std::string, std::vector<int32_t>> by_topic(
     return topics;
 }
 
-Task<Result<std::vector<ListedGroup>>> list_groups_on(Client& client,
-                                                      std::vector<BrokerId> brokers,
-                                                      Instant deadline) {
-    std::vector<ListedGroup> groups;
-    for (const BrokerId broker : brokers) {
-        CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
-        CO_TRY(const auto answer,
-               co_await connection->call(protocol::ListGroupsRequest{}, deadline));
-        const auto code = static_cast<ErrorCode>(answer.error_code);
-        if (code != ErrorCode::none) {
-            // A list with holes would be taken for the whole truth.
-            co_return fail(code, fmt::format("cannot list the groups on broker {}: {}",
-                                             broker.value(), name_of(code)));
-        }
-        for (const auto& group : answer.groups) {
-            groups.push_back({.id = group.group_id,
-                              .protocol_type = group.protocol_type,
-                              .type = group.group_type,
-                              .state = group.group_state});
-        }
-    }
-    std::ranges::sort(groups);
-    groups.erase(std::ranges::unique(groups, {}, &ListedGroup::id).begin(), groups.end());
-    co_return groups;
-}
-
 Task<Result<GroupOffsets>> committed_once(Client& client,
                                           std::string group,
                                           Instant deadline,
@@ -127,9 +101,20 @@ bool ListedGroup::is_of_consumers() const {
 }
 
 Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
-    auto list_on = [&](const auto& brokers) { return list_groups_on(client_, brokers, deadline); };
     CoordinatorLeaders leaders(client_, Coordinated::group, deadline);
-    co_return co_await leaders.list_all(list_on);
+    CO_TRY(const auto responses, co_await leaders.list_all(protocol::ListGroupsRequest{}));
+    std::vector<ListedGroup> groups;
+    for (const auto& [broker, response] : responses) {
+        for (const auto& group : response.groups) {
+            groups.push_back({.id = group.group_id,
+                              .protocol_type = group.protocol_type,
+                              .type = group.group_type,
+                              .state = group.group_state});
+        }
+    }
+    std::ranges::sort(groups);
+    groups.erase(std::ranges::unique(groups, {}, &ListedGroup::id).begin(), groups.end());
+    co_return groups;
 }
 
 Task<Result<DescribedGroup>> Groups::describe(std::string group, Instant deadline) {

@@ -78,27 +78,6 @@ std::pair<TopicPartition, int64_t> start_of(const OpenTransaction& open) {
     return {open.partition, open.producer.current_txn_start_offset};
 }
 
-Task<Result<std::vector<ListedTransaction>>> list_on(Client& client,
-                                                     std::vector<BrokerId> brokers,
-                                                     protocol::ListTransactionsRequest request,
-                                                     Instant deadline) {
-    std::vector<ListedTransaction> listed;
-    for (const BrokerId broker : brokers) {
-        CO_TRY(Connection * connection, co_await client.broker(broker, deadline));
-        CO_TRY(const auto answer, co_await connection->call(request, deadline));
-        CO_TRY_STATUS(
-            check(fmt::format("cannot list the transactions on broker {}", broker.value()),
-                  answer.error_code));
-        for (const auto& one : answer.transaction_states) {
-            listed.push_back(
-                {one.transactional_id, one.producer_id, one.transaction_state, broker});
-        }
-    }
-    std::ranges::sort(listed, {}, &ListedTransaction::id);
-    listed.erase(std::ranges::unique(listed, {}, &ListedTransaction::id).begin(), listed.end());
-    co_return listed;
-}
-
 Task<Result<DescribedTransaction>> describe_once(Client& client, std::string id, Instant deadline) {
     CO_TRY(const Coordinator coordinator,
            co_await client.coordinator(Coordinated::transaction, id, deadline));
@@ -162,9 +141,18 @@ Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int6
 
 Task<Result<std::vector<ListedTransaction>>> Transactions::list_matching(
     protocol::ListTransactionsRequest request, Instant deadline) {
-    auto attempt = [&](const auto& ids) { return list_on(client_, ids, request, deadline); };
     CoordinatorLeaders leaders(client_, Coordinated::transaction, deadline);
-    co_return co_await leaders.list_all(attempt);
+    CO_TRY(const auto responses, co_await leaders.list_all(std::move(request)));
+    std::vector<ListedTransaction> listed;
+    for (const auto& [broker, response] : responses) {
+        for (const auto& one : response.transaction_states) {
+            listed.push_back(
+                {one.transactional_id, one.producer_id, one.transaction_state, broker});
+        }
+    }
+    std::ranges::sort(listed, {}, &ListedTransaction::id);
+    listed.erase(std::ranges::unique(listed, {}, &ListedTransaction::id).begin(), listed.end());
+    co_return listed;
 }
 
 Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instant deadline) {

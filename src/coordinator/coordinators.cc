@@ -122,8 +122,20 @@ Task<> Coordinators::resign() {
 
 std::vector<PartitionKey> Coordinators::led() const {
     std::vector<PartitionKey> keys;
+    keys.reserve(led_.size());
     for (const auto& [key, one] : led_) keys.push_back(key);
     return keys;
+}
+
+CoordinatorEpochs Coordinators::epochs() const {
+    CoordinatorEpochs epochs;
+    for (const auto& [key, one] : led_) epochs.emplace(key, one->state.terms().epoch);
+    return epochs;
+}
+
+Status Coordinators::check_listed(const CoordinatorEpochs& listed) const {
+    if (!topic_) return {};
+    return check_all_listed(services_.partitions, services_.node.id, *topic_, listed);
 }
 
 Task<Result<coordinator::Answer>> Coordinators::ask_any(PartitionKey key,

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/complete_list.h"
 #include "coordinator/machine_call.h"
 #include "coordinator/replicated_machine.h"
 #include "coordinator/state_partition.h"
@@ -34,6 +35,9 @@ public:
 
     /// Those that are led here, loading or not.
     [[nodiscard]] std::vector<PartitionKey> led() const;
+    [[nodiscard]] CoordinatorEpochs epochs() const;
+    /// See check_all_listed.
+    [[nodiscard]] Status check_listed(const CoordinatorEpochs& listed) const;
     /// The client that asked is gone.
     void forget(PartitionKey key, coordinator::Ticket ticket);
 

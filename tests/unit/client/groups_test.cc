@@ -73,6 +73,17 @@ TEST_F(GroupsTest, ManyReadsShareOneWaitForAnUnreachableCoordinator) {
     EXPECT_LT(laptop_.runtime(0).now() - start, 20s);
 }
 
+TEST_F(GroupsTest, AListTakesOneRoundTripToABrokerAfterThreeForMetadata) {
+    GroupMember member(*client_, "g", {"t"});
+    ASSERT_TRUE(run(member.keep_up()).value());
+    leave(member);
+    ASSERT_TRUE(run(groups_->list(soon())));
+    world_.network().set_distance("laptop", "server", 200ms);
+    const Instant start = laptop_.runtime(0).now();
+    ASSERT_TRUE(run(groups_->list(soon())));
+    EXPECT_EQ((laptop_.runtime(0).now() - start) / 200ms, 4);
+}
+
 TEST_F(GroupsTest, AMemberReadsCommitsAndLeavesAndAdministratorsSeeIt) {
     GroupMember member(*client_, "g", {"t"});
     ASSERT_TRUE(run(member.keep_up()).value());

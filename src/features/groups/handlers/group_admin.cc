@@ -3,6 +3,7 @@
 // coordinates; clients ask all brokers.
 #include <fmt/format.h>
 
+#include "coordinator/complete_list.h"
 #include "coordinator/gather.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
@@ -24,24 +25,6 @@ namespace {
 using Listed = std::vector<ListGroupsResponse::ListedGroup>;
 using Described = std::vector<DescribeGroupsResponse::DescribedGroup>;
 using Deleted = std::vector<DeleteGroupsResponse::DeletableGroupResult>;
-
-/// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
-Task<Result<Listed>> list_shard(broker::GroupCoordinators& local, ListGroupsRequest request) {
-    Listed listed;
-    for (const broker::PartitionKey& key : local.led()) {
-        auto decide = [&request](Groups& groups, Ticket ticket, Turn turn) {
-            groups.list(ticket, request, turn);
-        };
-        const Ticket ticket{local.router().next_ticket()};
-        auto asking = local.ask<Listed>(key, ticket, decide);
-        Result<Listed> some = co_await std::move(asking);
-        if (!some && some.error().code == ErrorCode::not_coordinator) continue;
-        if (!some) co_return std::unexpected(std::move(some).error());
-        listed.insert(listed.end(), some->begin(), some->end());
-        if (!some->empty()) co_await local.runtime().yield();
-    }
-    co_return listed;
-}
 
 bool may(const GroupContext& context, security::Operation operation, std::string_view group) {
     return context.may(operation, security::ResourceType::group, group);
@@ -93,7 +76,7 @@ Task<ListGroupsResponse> handle_list_groups(GroupContext context, ListGroupsRequ
     std::vector<Task<Result<Listed>>> lists;
     for (uint32_t index = 0; index < context.router().count(); ++index) {
         auto work = [request](broker::GroupCoordinators& there) {
-            return list_shard(there, request);
+            return broker::list_shard<Listed>(there, request);
         };
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }

@@ -3,6 +3,7 @@
 // and WriteTxnMarkers, which is also how coordinators of other brokers have their markers written here.
 #include "base/time_slice.h"
 #include "controller/refusal.h"
+#include "coordinator/complete_list.h"
 #include "coordinator/errors.h"
 #include "coordinator/gather.h"
 #include "coordinator/topic_pattern.h"
@@ -34,25 +35,6 @@ namespace {
 
 using Listed = std::vector<ListTransactionsResponse::TransactionState>;
 using Described = std::vector<DescribeTransactionsResponse::TransactionState>;
-
-/// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
-Task<Result<Listed>> list_shard(broker::TransactionCoordinators& local,
-                                ListTransactionsRequest request) {
-    Listed listed;
-    for (const broker::PartitionKey& key : local.led()) {
-        auto decide = [&request](Transactions& transactions, Ticket ticket, Turn turn) {
-            transactions.list(ticket, request, turn);
-        };
-        const Ticket ticket{local.router().next_ticket()};
-        auto asking = local.ask<Listed>(key, ticket, decide);
-        Result<Listed> some = co_await std::move(asking);
-        if (!some && some.error().code == ErrorCode::not_coordinator) continue;
-        if (!some) co_return std::unexpected(std::move(some).error());
-        listed.insert(listed.end(), some->begin(), some->end());
-        if (!some->empty()) co_await local.runtime().yield();
-    }
-    co_return listed;
-}
 
 Task<Result<Described>> describe_at_coordinator(TransactionContext context, std::string id) {
     CO_TRY(const broker::PartitionKey key, broker::transaction_place(context.feature(), id));
@@ -130,7 +112,7 @@ Task<ListTransactionsResponse> handle_list_transactions(TransactionContext conte
     std::vector<Task<Result<Listed>>> lists;
     for (uint32_t index = 0; index < context.router().count(); ++index) {
         auto work = [request](broker::TransactionCoordinators& there) {
-            return list_shard(there, request);
+            return broker::list_shard<Listed>(there, request);
         };
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }
