@@ -10,6 +10,7 @@
 #include "client/abort_filter.h"
 #include "client/offsets.h"
 #include "client/retry.h"
+#include "client/topic_requests.h"
 #include "records/batch_limit.h"
 
 namespace ottla::client {
@@ -198,17 +199,9 @@ Task<Status> Consumer::find_lost(Instant deadline) {
 protocol::FetchRequest Consumer::request_for(const std::vector<int32_t>& partitions,
                                              const Topic& topic,
                                              Duration wait) const {
-    protocol::FetchRequest request;
-    request.max_wait_ms =
-        static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
-    request.min_bytes = 1;
-    request.isolation_level = static_cast<int8_t>(isolation_);
-    request.max_bytes = kMaxFetchBytes;
-    auto& asked = request.topics.emplace_back();
-    asked.topic = topic_;
-    asked.topic_id = topic.id;
+    FetchPartitions asked;
     for (const int32_t partition : partitions) {
-        auto& one = asked.partitions.emplace_back();
+        auto& one = asked.emplace_back();
         one.partition = partition;
         // One that leads no more and does not know it would find the position out of range.
         const auto epoch = topic.epochs.find(partition);
@@ -216,7 +209,8 @@ protocol::FetchRequest Consumer::request_for(const std::vector<int32_t>& partiti
         one.fetch_offset = positions_.at(partition).value();
         one.partition_max_bytes = partition_bytes_;
     }
-    return request;
+    return fetch_request({topic_, topic.id}, std::move(asked),
+                         {isolation_, wait, /*min_bytes=*/1, kMaxFetchBytes});
 }
 
 Task<Result<std::vector<ConsumedRecord>>> Consumer::poll_leader(BrokerId leader,

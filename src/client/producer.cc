@@ -3,11 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "client/retry.h"
+#include "client/topic_requests.h"
 #include "protocol/add_partitions_to_txn.h"
 #include "protocol/end_txn.h"
 #include "protocol/init_producer_id.h"
-#include "protocol/produce.h"
 
 namespace ottla::client {
 
@@ -32,11 +31,6 @@ Status transaction_status(std::string_view id, int16_t wire) {
 }
 
 }  // namespace
-
-bool is_record_error(ErrorCode code) {
-    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large ||
-           code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp;
-}
 
 Producer::Producer(Client& client, ProducerOptions options)
     : client_(client), options_(std::move(options)), asking_for_id_(client.runtime(), 1) {}
@@ -213,15 +207,10 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
     }
     CO_TRY(const Topic found, co_await client_.topic(topic, true, deadline));
     CO_TRY(Connection * leader, co_await client_.leader(topic, partition, deadline));
-    protocol::ProduceRequest request;
+    auto request =
+        produce_request({topic, found.id}, {{partition, batch}}, options_.request_timeout);
     request.acks = options_.acks;
     request.transactional_id = options_.transactional_id;
-    request.timeout_ms = static_cast<int32_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(options_.request_timeout).count());
-    auto& data = request.topic_data.emplace_back();
-    data.name = topic;
-    data.topic_id = found.id;
-    data.partition_data.push_back({.index = partition, .records = std::move(batch)});
     int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
     if (options_.transactional_id) at_most = kMaxTransactionalProduce;
     if (options_.acks == 0) {
@@ -230,11 +219,7 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
         co_return kNoOffset;
     }
     CO_TRY(auto answer, co_await leader->call(std::move(request), deadline, at_most));
-    if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
-        co_return fail(ErrorCode::malformed,
-                       "the Produce response does not match the requested partitions");
-    }
-    const auto& outcome = answer.responses[0].partition_responses[0];
+    CO_TRY(const auto outcome, produce_result(answer));
     const auto code = static_cast<ErrorCode>(outcome.error_code);
     if (code == ErrorCode::none) co_return Offset{outcome.base_offset};
     auto message = outcome.error_message;

@@ -16,6 +16,7 @@
 #include "client/client.h"
 #include "client/key_partition.h"
 #include "client/record_types.h"
+#include "client/retry.h"
 #include "records/records.h"
 
 namespace ottla::client {
@@ -26,9 +27,6 @@ struct RecordToSend {
     std::vector<Header> headers{};
     std::optional<WallTime> timestamp{};  ///< nothing: now
 };
-
-/// Whether the broker refused a batch for its size or for one of its records, and stored nothing.
-bool is_record_error(ErrorCode code);
 
 /// Told each time that a batch is about to be sent again: why, and how long that has been going on.
 class RetryObserver {

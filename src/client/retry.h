@@ -38,4 +38,10 @@ inline bool is_retriable(ErrorCode code) {
     }
 }
 
+/// Whether the broker refused a batch for its size or for one of its records, and stored nothing.
+inline bool is_record_error(ErrorCode code) {
+    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large ||
+           code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp;
+}
+
 }  // namespace ottla::client

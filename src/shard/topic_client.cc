@@ -5,11 +5,10 @@
 
 #include <utility>
 
+#include "client/topic_requests.h"
 #include "config/node_facts.h"
-#include "protocol/fetch.h"
 #include "protocol/list_offsets.h"
 #include "protocol/offset_for_leader_epoch.h"
-#include "protocol/produce.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
 
@@ -75,13 +74,8 @@ Task<Result<Offset>> TopicClient::append(PartitionKey key, Buffer batch) {
         auto work = [&](TopicClient& there) { return there.append_here(key, batch); };
         co_return co_await on(router().owner_of(key), work);
     }
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kLeaderTimeout.count();
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = leader.topic;
-    topic.topic_id = key.topic_id;
-    topic.partition_data.push_back({key.index.value(), batch});
+    auto request = client::produce_request({leader.topic, key.topic_id},
+                                           {{key.index.value(), batch}}, kLeaderTimeout);
     CO_TRY(const auto response, co_await call(links_, leader.id, std::move(request)));
     using Topic = protocol::ProduceResponse::TopicProduceResponse;
     CO_TRY(const auto result, only_partition(response.responses, &Topic::partition_responses));
@@ -147,21 +141,17 @@ Task<Result<std::vector<TopicClient::Fetched>>> TopicClient::fetch(
         auto work = [&](TopicClient& there) { return there.fetch_here(topic_id, positions); };
         co_return co_await on(router().owner_of(first), work);
     }
-    protocol::FetchRequest request;
-    request.max_wait_ms = kPollWait.count();
-    request.min_bytes = 1;
-    request.max_bytes = kPollBytes;
-    auto& topic = request.topics.emplace_back();
-    topic.topic = leader.topic;
-    topic.topic_id = topic_id;
+    client::FetchPartitions partitions;
     for (const Position& position : positions) {
         CO_TRY(const Leader current, leader_of({topic_id, position.index}));
-        auto& entry = topic.partitions.emplace_back();
-        entry.partition = position.index.value();
-        entry.current_leader_epoch = current.epoch.value();
-        entry.fetch_offset = position.from.value();
-        entry.partition_max_bytes = kPollBytes;
+        partitions.push_back({.partition = position.index.value(),
+                              .current_leader_epoch = current.epoch.value(),
+                              .fetch_offset = position.from.value(),
+                              .partition_max_bytes = kPollBytes});
     }
+    auto request =
+        client::fetch_request({leader.topic, topic_id}, std::move(partitions),
+                              {.max_wait = kPollWait, .min_bytes = 1, .max_bytes = kPollBytes});
     CO_TRY(const auto response, co_await call(polls_, leader.id, std::move(request)));
     if (response.error_code != 0)
         co_return fail(ErrorCode{response.error_code}, "the leader refused the fetch");

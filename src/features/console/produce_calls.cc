@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls with which the console writes one record.
+#include "client/topic_requests.h"
 #include "features/console/calls.h"
 
 #include <fmt/format.h>
@@ -7,7 +8,6 @@
 #include "base/base64.h"
 #include "base/json_writer.h"
 #include "client/producer.h"
-#include "protocol/produce.h"
 #include "records/records.h"
 
 namespace ottla::console {
@@ -16,7 +16,7 @@ namespace {
 
 constexpr int16_t kProduceVersion = 11;
 /// Less than a forwarded call may take.
-constexpr int32_t kProduceTimeoutMs = 8000;
+constexpr Duration kProduceTimeout = std::chrono::seconds(8);
 
 using NullableBytes = std::optional<std::string>;
 
@@ -68,14 +68,9 @@ JsonTask call_produce(Calls& /*calls*/, Caller& caller, const Json& params) {
     const int64_t index = params.integer("partition").value_or(-1);
     if (index < 0 || index > INT32_MAX)
         co_return fail(ErrorCode::invalid_request, "partition must be a partition's number");
-    CO_TRY(Buffer batch, batch_in(caller, params));
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kProduceTimeoutMs;
-    request.topic_data.emplace_back().name = topic->name;
-    auto& partition = request.topic_data.back().partition_data.emplace_back();
-    partition.index = static_cast<int32_t>(index);
-    partition.records = std::move(batch);
+    CO_TRY(const Buffer batch, batch_in(caller, params));
+    const auto request = client::produce_request(
+        {topic->name}, {{static_cast<int32_t>(index), batch}}, kProduceTimeout);
     Buffer body = protocol::encode(kProduceVersion, request).flatten();
     CO_TRY(body, co_await caller.send(protocol::ApiKey::produce, kProduceVersion, std::move(body)));
     CO_TRY(const auto response, protocol::decode<protocol::ProduceResponse>(body, kProduceVersion));

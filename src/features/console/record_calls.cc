@@ -5,6 +5,7 @@
 #include "base/json_scan.h"
 #include "base/json_writer.h"
 #include "client/record_decoder.h"
+#include "client/topic_requests.h"
 #include "features/console/calls.h"
 
 #include <fmt/format.h>
@@ -16,7 +17,6 @@
 #include "features/console/registry_client.h"
 #include "features/console/transaction_states.h"
 #include "ottla/workers.h"
-#include "protocol/fetch.h"
 #include "records/records.h"
 #include "shard/partition_table.h"
 
@@ -136,15 +136,12 @@ private:
 };
 
 Task<Result<FetchedPartition>> RecordScan::fetch(const Range& range) {
-    protocol::FetchRequest request;
-    request.isolation_level = is_committed_ ? 1 : 0;
-    request.topics.emplace_back().topic = topic_->name;
-    auto& wanted = request.topics.back().partitions.emplace_back();
-    wanted.partition = range.partition;
-    wanted.fetch_offset = range.next;
     // A guess at the size of the range; a whole batch is returned in any case.
-    wanted.partition_max_bytes =
-        static_cast<int32_t>(std::min<int64_t>(range.end - range.next, 1024) * 1024);
+    const auto bytes = static_cast<int32_t>(std::min<int64_t>(range.end - range.next, 1024) * 1024);
+    const auto request = client::fetch_request(
+        {topic_->name},
+        {{.partition = range.partition, .fetch_offset = range.next, .partition_max_bytes = bytes}},
+        {is_committed_ ? client::Isolation::read_committed : client::Isolation::read_uncommitted});
     Buffer body = protocol::encode(kFetchVersion, request).flatten();
     CO_TRY(body, co_await caller_.send(protocol::ApiKey::fetch, kFetchVersion, std::move(body)));
     CO_TRY(auto response, protocol::decode<protocol::FetchResponse>(body, kFetchVersion));

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "client/retry.h"
 #include "ottla/check.h"
 #include "records/records.h"
 
@@ -56,24 +57,9 @@ void prepend_part(std::deque<EncodedBatch>& batches,
 }  // namespace
 
 bool is_transient(ErrorCode code) {
-    switch (code) {
-        case ErrorCode::broker_not_available:
-        case ErrorCode::kafka_storage_error:
-        case ErrorCode::leader_not_available:
-        case ErrorCode::network_exception:
-        case ErrorCode::not_enough_replicas:
-        case ErrorCode::not_enough_replicas_after_append:
-        case ErrorCode::not_leader_or_follower:
-        case ErrorCode::offset_not_available:
-        case ErrorCode::request_timed_out:
-        case ErrorCode::unknown_topic_or_partition: return true;
-        default: return is_sequence_lost(code);
-    }
-}
-
-bool is_rejection(ErrorCode code) {
-    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large ||
-           code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp;
+    // A log that is corrupt stays so, and the proxy's own batches have correct checksums.
+    return (client::is_retriable(code) && code != ErrorCode::corrupt_message) ||
+           is_sequence_lost(code);
 }
 
 Delivery::Delivery(Producer& producer, Uuid topic, EncodedBatches batches, size_t record_count)
@@ -111,7 +97,7 @@ bool Delivery::on_response(const Response& response) {
         int32_t& sequence = producer_.positions.at(key).sequence;
         sequence = sequence_after(sequence, static_cast<int32_t>(records.size()));
         batches.pop_front();
-    } else if (is_rejection(error.code)) {
+    } else if (client::is_record_error(error.code)) {
         if (was_in_doubt) producer_.positions.erase(key);
         drop_rejected(response, error);
     } else {

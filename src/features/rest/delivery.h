@@ -34,8 +34,6 @@ struct Producer {
 
 /// Whether the same request may succeed later.
 bool is_transient(ErrorCode code);
-/// Whether the leader objects to the records themselves.
-bool is_rejection(ErrorCode code);
 
 class Delivery {
 public:

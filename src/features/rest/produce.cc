@@ -15,9 +15,10 @@
 
 #include "base/json_writer.h"
 #include "base/settings/topic.h"
+#include "client/retry.h"
+#include "client/topic_requests.h"
 #include "features/rest/call.h"
 #include "ottla/workers.h"
-#include "protocol/produce.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::rest {
@@ -34,13 +35,13 @@ constexpr int32_t kUnregistered = -1;
 /// Nothing if all are stored. An error that a retry may cure decides about the status.
 std::optional<web::ApiError> request_error(std::span<const Delivery::Outcome> outcomes) {
     const auto rank = [](const Delivery::Outcome& one) {
-        return std::tuple(one.offset < 0, !is_rejection(one.error.code),
+        return std::tuple(one.offset < 0, !client::is_record_error(one.error.code),
                           is_transient(one.error.code));
     };
     const Delivery::Outcome& worst = *std::ranges::max_element(outcomes, {}, rank);
     if (worst.offset >= 0) return std::nullopt;
     const web::ApiError error = kafka_error(worst.error);
-    return web::ApiError{is_rejection(worst.error.code) ? kRecordRejected : error.code,
+    return web::ApiError{client::is_record_error(worst.error.code) ? kRecordRejected : error.code,
                          fmt::format("{} of {} records failed, see 'offsets'. Record {}: {}",
                                      std::ranges::count(outcomes, -1, &Delivery::Outcome::offset),
                                      outcomes.size(), &worst - outcomes.data(), error.message)};
@@ -152,12 +153,7 @@ Task<ApiResult<void>> Production::encode() {
 }
 
 Task<Status> Production::send(BrokerId leader, Batches batches) {
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kProduceTimeout.count();
-    request.topic_data.emplace_back().name = call_.topic->name;
-    for (const auto& [partition, bytes] : batches)
-        request.topic_data.back().partition_data.push_back({partition, bytes});
+    auto request = client::produce_request({call_.topic->name}, batches, kProduceTimeout);
     auto response = co_await call_.shared.leaders.send(leader, call_.user, std::move(request));
     if (response && response->responses.size() == 1) {
         call_.throttle = std::max<Duration>(call_.throttle,

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/numbers.h"
+#include "client/topic_requests.h"
 #include "config/node_facts.h"
 #include "features/rest/call.h"
 #include "ottla/workers.h"
@@ -103,13 +104,11 @@ web::ApiError read_error(const Call& call, ErrorCode code, int64_t offset) {
 }
 
 BodyTask read_once(Call& call, int64_t& next, size_t max_bytes) {
-    protocol::FetchRequest request;
-    request.isolation_level = 1;
-    request.topics.emplace_back().topic = call.topic->name;
-    auto& wanted = request.topics.back().partitions.emplace_back();
-    wanted.partition = *call.partition;
-    wanted.fetch_offset = next;
-    wanted.partition_max_bytes = static_cast<int32_t>(max_bytes);
+    const auto bytes = static_cast<int32_t>(max_bytes);
+    auto request = client::fetch_request(
+        {call.topic->name},
+        {{.partition = *call.partition, .fetch_offset = next, .partition_max_bytes = bytes}},
+        {client::Isolation::read_committed});
     const auto response = co_await call.shared.leaders.send(call.leader_of(*call.partition),
                                                             call.user, std::move(request));
     if (!response) co_return std::unexpected(kafka_error(response.error()));

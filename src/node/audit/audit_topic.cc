@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "client/topic_requests.h"
 #include "config/node_facts.h"
-#include "protocol/produce.h"
 #include "records/codec.h"
 #include "records/records.h"
 #include "shard/metadata_view.h"
@@ -135,23 +135,15 @@ Task<Status> AuditTopic::append_at(BrokerId leader, Buffer batch) {
         co_return fail(ErrorCode::leader_not_available,
                        fmt::format("the topic has no leader with listener {}", listener));
     }
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = static_cast<int32_t>(kAppendTimeout.count());
-    auto& data = request.topic_data.emplace_back();
-    data.name = topic_;
-    data.partition_data.push_back({kPartition.value(), std::move(batch)});
+    auto request = client::produce_request({topic_}, {{kPartition.value(), batch}}, kAppendTimeout);
 
     const Instant deadline = runtime_.now() + kAppendTimeout;
     auto reaching = connections_.to({at->host, at->port}, deadline);
     CO_TRY(client::Connection* const connection, co_await std::move(reaching));
     CO_TRY(const auto answer,
            co_await connection->call(std::move(request), deadline, kLastProduceByName));
-    if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
-        co_return fail(ErrorCode::malformed,
-                       "the Produce response does not match the requested partitions");
-    }
-    const auto code = static_cast<ErrorCode>(answer.responses[0].partition_responses[0].error_code);
+    CO_TRY(const auto result, client::produce_result(answer));
+    const auto code = static_cast<ErrorCode>(result.error_code);
     if (code == ErrorCode::none) co_return Status();
     co_return fail(code, fmt::format("broker {} rejected the records", leader.value()));
 }

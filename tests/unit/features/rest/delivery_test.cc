@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "client/retry.h"
 #include "records/records.h"
 #include "tests/sim/random.h"
 
@@ -93,7 +94,7 @@ TEST(RestDelivery, GoodRecordsAreStoredOnceAndInOrderAtTheirReportedOffsets) {
         for (const Delivery::Outcome& outcome : delivery.outcomes()) {
             if (outcome.offset >= 0) {
                 ASSERT_EQ(partition.log.at(static_cast<size_t>(outcome.offset)), value);
-            } else if (is_rejection(outcome.error.code)) {
+            } else if (client::is_record_error(outcome.error.code)) {
                 ASSERT_TRUE(value % 7 == 0 || value % 11 == 0) << value;
             } else {
                 ASSERT_TRUE(!is_complete && is_transient(outcome.error.code)) << value;
