@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/java_text.h"
 #include "base/settings/topic.h"
 #include "config/http_listeners.h"
@@ -21,8 +22,6 @@ namespace ottla::registry {
 
 namespace {
 
-constexpr Duration kMinRoundBackoff = std::chrono::milliseconds(5);
-constexpr Duration kMaxRoundBackoff = std::chrono::milliseconds(200);
 constexpr int64_t kMinRereadGapMs = 60'000;
 constexpr size_t kMinRecordsPerWorker = 32;
 
@@ -98,7 +97,7 @@ Task<Result<Snapshot>> Store::wait_for_round(Instant deadline) {
 }
 
 Task<> Store::run_rounds() {
-    Duration backoff = kMinRoundBackoff;
+    Backoff backoff(std::chrono::milliseconds(5), std::chrono::milliseconds(200));
     while (finished_round_ < wanted_round_ && !background_.is_stopped()) {
         ++started_round_;
         const Status result = co_await run_round();
@@ -113,8 +112,7 @@ Task<> Store::run_rounds() {
             services_.log.write(LogLevel::error,
                                 "the schema registry does not serve: " + result.error().detail);
         error_ = result.error();
-        (void)co_await background_.sleep_for(backoff);
-        backoff = std::min(2 * backoff, kMaxRoundBackoff);
+        (void)co_await background_.sleep_for(backoff.next(runtime().random()));
     }
 }
 

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/numbers.h"
 #include "client/topic_requests.h"
 #include "config/node_facts.h"
@@ -27,8 +28,6 @@ namespace {
 constexpr int64_t kDefaultReadBytes = 1024 * 1024;
 constexpr int64_t kDefaultWaitMs = 1000;
 constexpr int64_t kMaxWaitMs = 60'000;
-constexpr Duration kMinPollInterval = std::chrono::milliseconds(10);
-constexpr Duration kMaxPollInterval = std::chrono::milliseconds(200);
 constexpr size_t kMaxSchemasPerRead = 100;
 constexpr std::string_view kNoRecords = "[]";
 
@@ -136,8 +135,8 @@ BodyTask read_records(Call& call) {
     CO_TRY(const int64_t bytes, number_parameter(call.request, "max_bytes", kDefaultReadBytes));
     const Instant deadline =
         call.runtime().now() + std::chrono::milliseconds(std::min(wait_ms, kMaxWaitMs));
-    for (Duration interval = kMinPollInterval;;
-         interval = std::min(2 * interval, kMaxPollInterval)) {
+    Backoff backoff(std::chrono::milliseconds(10), std::chrono::milliseconds(200));
+    while (true) {
         const int64_t before = next;
         (void)co_await call.shared.reads.take(1);
         ApiResult<std::string> body = co_await read_once(
@@ -149,7 +148,8 @@ BodyTask read_records(Call& call) {
         // The client cannot learn that aborted records were skipped, so they do not count against the timeout.
         if (body && next != before) continue;
         next = before;
-        const Status waited = co_await call.back_off(interval, deadline);
+        const Status waited =
+            co_await call.back_off(backoff.next(call.runtime().random()), deadline);
         if (!waited) co_return body;
     }
 }

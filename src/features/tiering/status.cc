@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "ottla/log.h"
 #include "ottla/object_store.h"
 
@@ -106,8 +107,8 @@ std::vector<std::string> TieringStatus::problems() const {
 }
 
 Duration retry_delay(Runtime& runtime, uint32_t failures) {
-    const uint64_t half = uint64_t{50} << std::min(failures, 6U);
-    return std::chrono::milliseconds(half + runtime.random() % half);
+    const Backoff backoff(std::chrono::milliseconds(100), std::chrono::milliseconds(6400));
+    return backoff.after(failures, runtime.random());
 }
 
 Instant store_deadline(const Runtime& runtime, uint64_t bytes) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/settings/transactions.h"
 #include "config/internal_topic_names.h"
 #include "features/transactions/handlers/apis.h"
@@ -19,10 +20,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kFirstPause = 10ms;
-constexpr Duration kLongestPause = 1s;
 /// A topic that this shard does not know may be new, and another shard knew it when it became part of the
-/// transaction. After so many tries it is deleted.
-constexpr int kTriesOfNewTopic = 10;
+/// transaction. After tries with pauses of this length in total it is deleted.
+constexpr Duration kNewTopicPauses = 3s;
 
 /// The partition will never want this marker.
 bool is_over(ErrorCode code) {
@@ -137,9 +137,9 @@ Task<> TransactionCoordinators::finish(One& one, Endings endings) {
     const Gate::Pass inside = one.helpers.enter();
     std::vector<uint64_t> done;
     const Instant began = runtime().now();
-    Duration pause = kFirstPause;
-    for (int tries = 1; inside && one.state.is_serving(); ++tries) {
-        auto writing = write_markers(one, endings, tries < kTriesOfNewTopic);
+    Backoff backoff(kFirstPause, 1s);
+    for (Duration paused{}; inside && one.state.is_serving();) {
+        auto writing = write_markers(one, endings, paused < kNewTopicPauses);
         co_await std::move(writing);
         std::erase_if(endings, [&](const EndingTransaction& ending) {
             if (!ending.partitions.empty()) return false;
@@ -153,10 +153,11 @@ Task<> TransactionCoordinators::finish(One& one, Endings endings) {
         if (is_told) done.clear();
         const bool is_done = endings.empty() && done.empty();
         if (is_done || !one.state.is_serving()) co_return;
+        const Duration pause = backoff.next(runtime().random());
         auto sleep = runtime().sleep_for(pause);
         auto resigned = one.resigned.wait();
         (void)co_await when_any(sleep, resigned);
-        pause = std::min(pause * 2, kLongestPause);
+        paused += pause;
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/share/coordinator/state_client.h"
 
+#include "base/backoff.h"
 #include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "features/share/coordinator/share_coordinators.h"
@@ -18,8 +19,6 @@ namespace {
 
 constexpr Duration kCallTimeout = std::chrono::seconds(15);
 constexpr Duration kRequestTimeout = std::chrono::seconds(10);
-constexpr Duration kFirstBackoff = std::chrono::milliseconds(5);
-constexpr Duration kMaxBackoff = std::chrono::milliseconds(500);
 /// Partitions and state batches in one request.
 constexpr size_t kMaxRoundSize = 2000;
 
@@ -138,8 +137,8 @@ bool StateClient::is_retriable(ErrorCode code, const PartitionKey& key) const {
 Task<Result<StoredState>> StateClient::call(StateRequest request, Instant deadline) {
     const Gate::Pass inside = inside_.enter();
     std::string last_error;
-    for (Duration backoff = kFirstBackoff; !is_stopping_;
-         backoff = std::min(2 * backoff, kMaxBackoff)) {
+    Backoff backoff(std::chrono::milliseconds(5), std::chrono::milliseconds(500));
+    while (!is_stopping_) {
         if (const auto location = local_.locate(request.key)) {
             auto calling = location->leader == services_.node.id
                                ? local_.serve(request)
@@ -156,8 +155,9 @@ Task<Result<StoredState>> StateClient::call(StateRequest request, Instant deadli
         if (is_stopping_) break;
         if (runtime().now() >= deadline)
             co_return fail(ErrorCode::coordinator_not_available, last_error);
+        const Duration pause = backoff.next(runtime().random());
         auto changed = changed_.wait();
-        (void)co_await with_deadline(runtime(), changed, runtime().now() + backoff);
+        (void)co_await with_deadline(runtime(), changed, runtime().now() + pause);
     }
     co_return fail(ErrorCode::coordinator_not_available, "the broker is stopping");
 }

@@ -2,6 +2,7 @@
 // How a share partition loads and stores its state, and writes its dead letters.
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/printable.h"
 #include "config/node_facts.h"
 #include "features/share/coordinator/state_client.h"
@@ -16,7 +17,6 @@ namespace {
 
 constexpr Duration kCoordinatorTimeout = std::chrono::seconds(5);
 constexpr Duration kRetryDelay = std::chrono::milliseconds(50);
-constexpr Duration kMaxDeadLetterDelay = std::chrono::seconds(2);
 /// Less than it takes to replace a leader that is cut off.
 constexpr Duration kOrderedLease = std::chrono::milliseconds(200);
 constexpr size_t kMaxDeadLettersPerBatch = 1000;
@@ -168,7 +168,7 @@ Task<Status> SharePartition::wait_stored(uint64_t version, Instant deadline) {
 }
 
 Task<> SharePartition::write_dead_letters() {
-    Duration delay = kRetryDelay;
+    Backoff backoff(kRetryDelay, std::chrono::seconds(2));
     while (refresh() && window_->has_archiving()) {
         std::vector<DeadRecord> records = window_->archiving(kMaxDeadLettersPerBatch);
         // Archiving is stored first, so a record with a dead letter is never delivered again.
@@ -193,11 +193,10 @@ Task<> SharePartition::write_dead_letters() {
         } else {
             warn(fmt::format("failed to write to dead-letter topic {}, retrying: {}", topic,
                              written.error().detail));
-            co_await pause_until(runtime_.now() + delay);
-            delay = std::min(2 * delay, kMaxDeadLetterDelay);
+            co_await pause_until(runtime_.now() + backoff.next(runtime_.random()));
             continue;
         }
-        delay = kRetryDelay;
+        backoff.reset();
         window_->finish_archiving(records);
     }
     is_writing_dead_letters_ = false;
