@@ -7,8 +7,6 @@
 #include <mutex>
 #include <utility>
 
-#include "io/thread.h"
-
 namespace ottla::io {
 
 struct DetachedThreads::Job {
@@ -20,11 +18,11 @@ struct DetachedThreads::Job {
 };
 
 struct DetachedThreads::State {
-    void work() {
+    void work(size_t kept_threads) {
         std::unique_lock lock(mutex);
-        while (true) {
+        while (!queued.empty() || threads <= kept_threads) {
             has_work.wait(lock, [this] { return is_closed || !queued.empty(); });
-            if (queued.empty()) return;
+            if (queued.empty()) break;
             const std::shared_ptr<Job> job = std::move(queued.front());
             queued.pop_front();
             ++running;
@@ -37,6 +35,7 @@ struct DetachedThreads::State {
             job->is_done = true;
             if (job->button) job->button->ring();
         }
+        --threads;
     }
 
     std::mutex mutex;
@@ -48,8 +47,8 @@ struct DetachedThreads::State {
     bool is_closed = false;
 };
 
-DetachedThreads::DetachedThreads(std::string name, size_t max_threads)
-    : name_(std::move(name)), max_threads_(max_threads), state_(std::make_shared<State>()) {}
+DetachedThreads::DetachedThreads(Options options)
+    : options_(std::move(options)), state_(std::make_shared<State>()) {}
 
 DetachedThreads::~DetachedThreads() {
     const std::lock_guard lock(state_->mutex);
@@ -60,8 +59,11 @@ DetachedThreads::~DetachedThreads() {
 Status DetachedThreads::push(std::shared_ptr<Job> job) {
     const std::lock_guard lock(state_->mutex);
     if (state_->running + state_->queued.size() >= state_->threads &&
-        state_->threads < max_threads_) {
-        auto thread = Thread::start(name_, ThreadKind::bulk, [state = state_] { state->work(); });
+        state_->threads < options_.max_threads) {
+        auto thread = Thread::start(
+            options_.name, options_.kind,
+            [state = state_, kept = options_.kept_threads] { state->work(kept); },
+            state_->threads == 0 ? options_.first_priority : options_.later_priority);
         if (thread) {
             thread->detach();
             ++state_->threads;
@@ -98,8 +100,8 @@ Task<Status> DetachedThreads::run(Doorbell& bell,
     co_return waited;
 }
 
-void DetachedThreads::post(std::function<Status()> function) {
-    (void)push(std::make_shared<Job>(std::move(function)));
+Status DetachedThreads::post(std::function<Status()> function) {
+    return push(std::make_shared<Job>(std::move(function)));
 }
 
 }  // namespace ottla::io

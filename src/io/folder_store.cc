@@ -14,8 +14,8 @@ namespace ottla::io {
 namespace {
 
 struct FolderThreads {
-    DetachedThreads reads{"ottla-tier-get", 4};
-    DetachedThreads writes{"ottla-tier-put", 3};
+    DetachedThreads reads{{.name = "ottla-tier-get", .max_threads = 4}};
+    DetachedThreads writes{{.name = "ottla-tier-put", .max_threads = 3}};
 };
 
 class FolderStore final : public ObjectStore {
@@ -32,7 +32,7 @@ public:
             fmt::format("{}.{:016x}.tmp", upload->path, bell_.runtime().random());
         Status written = co_await write(upload, body, deadline);
         if (upload->descriptor >= 0)
-            threads_->writes.post([unfinished = std::move(upload)] { return Status(); });
+            (void)threads_->writes.post([unfinished = std::move(upload)] { return Status(); });
         co_return written;
     }
 

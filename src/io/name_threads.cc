@@ -5,7 +5,7 @@
 #include <netdb.h>
 
 #include <array>
-#include <deque>
+#include <mutex>
 #include <set>
 
 #include "io/net_address.h"
@@ -59,23 +59,16 @@ struct NameThreads::State {
         }
     }
 
-    void work() {
+    Status look_up(const std::string& name) {
         std::unique_lock lock(mutex);
-        while (!queued.empty() || (threads == 1 && !is_closed)) {
-            if (queued.empty()) {
-                has_idle_thread = true;
-                woken.wait(lock, [this] { return !has_idle_thread || is_closed; });
-                continue;
-            }
-            const std::string name = std::move(queued.front());
-            queued.pop_front();
-            lock.unlock();
-            const Result<Addresses> result = lookup(name);
-            lock.lock();
-            pending.erase(name);
-            publish(name, result);
-        }
-        --threads;
+        --queued;
+        if (is_closed) return {};
+        lock.unlock();
+        const Result<Addresses> result = lookup(name);
+        lock.lock();
+        pending.erase(name);
+        publish(name, result);
+        return {};
     }
 
     Lookup lookup;
@@ -83,23 +76,25 @@ struct NameThreads::State {
     std::vector<std::pair<IoHome*, Receiver>> subscribers;
     /// Queued or running.
     std::set<std::string> pending;
-    std::deque<std::string> queued;
-    size_t threads = 0;
-    bool has_idle_thread = false;
+    size_t queued = 0;
     bool is_closed = false;
-    std::condition_variable woken;
 };
 
-NameThreads::NameThreads(Lookup lookup) : state_(std::make_shared<State>()) {
+NameThreads::NameThreads(Lookup lookup)
+    : state_(std::make_shared<State>()),
+      threads_({.name = "ottla-names",
+                .max_threads = kMaxThreads,
+                .kept_threads = 1,
+                .kind = ThreadKind::prompt,
+                .first_priority = ThreadPriority::essential,
+                .later_priority = ThreadPriority::extra}) {
     state_->lookup = std::move(lookup);
 }
 
 NameThreads::~NameThreads() {
     const std::lock_guard lock(state_->mutex);
     state_->is_closed = true;
-    state_->woken.notify_all();
     state_->subscribers.clear();
-    state_->queued.clear();
 }
 
 void NameThreads::subscribe(IoHome& completions, Receiver receiver) {
@@ -110,27 +105,18 @@ void NameThreads::subscribe(IoHome& completions, Receiver receiver) {
 void NameThreads::start(const std::string& name) {
     const std::lock_guard lock(state_->mutex);
     if (state_->pending.contains(name)) return;
-    if (state_->queued.size() == kMaxQueued) {
+    if (state_->queued == kMaxQueued) {
         state_->publish(name, fail(ErrorCode::not_found,
                                    fmt::format("{}: {} other DNS lookups are waiting already", name,
                                                kMaxQueued)));
         return;
     }
+    const Status posted = threads_.post([state = state_, name] { return state->look_up(name); });
+    if (!posted)
+        return state_->publish(name,
+                               fail(ErrorCode::not_found, name + ": " + posted.error().detail));
     state_->pending.insert(name);
-    state_->queued.push_back(name);
-    if (std::exchange(state_->has_idle_thread, false)) return state_->woken.notify_one();
-    if (state_->threads == kMaxThreads) return;
-    auto thread = Thread::start(
-        "ottla-names", ThreadKind::prompt, [state = state_] { state->work(); },
-        state_->threads == 0 ? ThreadPriority::essential : ThreadPriority::extra);
-    if (thread) {
-        ++state_->threads;
-        thread->detach();
-    } else if (state_->threads == 0) {
-        state_->pending.clear();
-        state_->queued.clear();
-        state_->publish(name, fail(ErrorCode::not_found, name + ": " + thread.error().detail));
-    }
+    ++state_->queued;
 }
 
 }  // namespace ottla::io

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/name_cache.h"
+#include "io/detached_threads.h"
 #include "io/io_threads.h"
 
 namespace ottla::io {
@@ -42,6 +43,7 @@ public:
 private:
     struct State;
     std::shared_ptr<State> state_;
+    DetachedThreads threads_;
 };
 
 }  // namespace ottla::io
