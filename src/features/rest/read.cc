@@ -14,7 +14,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/numbers.h"
+#include "client/topic_requests.h"
 #include "config/node_facts.h"
 #include "features/rest/call.h"
 #include "ottla/workers.h"
@@ -26,8 +28,6 @@ namespace {
 constexpr int64_t kDefaultReadBytes = 1024 * 1024;
 constexpr int64_t kDefaultWaitMs = 1000;
 constexpr int64_t kMaxWaitMs = 60'000;
-constexpr Duration kMinPollInterval = std::chrono::milliseconds(10);
-constexpr Duration kMaxPollInterval = std::chrono::milliseconds(200);
 constexpr size_t kMaxSchemasPerRead = 100;
 constexpr std::string_view kNoRecords = "[]";
 
@@ -103,13 +103,11 @@ web::ApiError read_error(const Call& call, ErrorCode code, int64_t offset) {
 }
 
 BodyTask read_once(Call& call, int64_t& next, size_t max_bytes) {
-    protocol::FetchRequest request;
-    request.isolation_level = 1;
-    request.topics.emplace_back().topic = call.topic->name;
-    auto& wanted = request.topics.back().partitions.emplace_back();
-    wanted.partition = *call.partition;
-    wanted.fetch_offset = next;
-    wanted.partition_max_bytes = static_cast<int32_t>(max_bytes);
+    const auto bytes = static_cast<int32_t>(max_bytes);
+    auto request = client::fetch_request(
+        {call.topic->name},
+        {{.partition = *call.partition, .fetch_offset = next, .partition_max_bytes = bytes}},
+        {client::Isolation::read_committed});
     const auto response = co_await call.shared.leaders.send(call.leader_of(*call.partition),
                                                             call.user, std::move(request));
     if (!response) co_return std::unexpected(kafka_error(response.error()));
@@ -137,8 +135,8 @@ BodyTask read_records(Call& call) {
     CO_TRY(const int64_t bytes, number_parameter(call.request, "max_bytes", kDefaultReadBytes));
     const Instant deadline =
         call.runtime().now() + std::chrono::milliseconds(std::min(wait_ms, kMaxWaitMs));
-    for (Duration interval = kMinPollInterval;;
-         interval = std::min(2 * interval, kMaxPollInterval)) {
+    Backoff backoff(std::chrono::milliseconds(10), std::chrono::milliseconds(200));
+    while (true) {
         const int64_t before = next;
         (void)co_await call.shared.reads.take(1);
         ApiResult<std::string> body = co_await read_once(
@@ -150,7 +148,8 @@ BodyTask read_records(Call& call) {
         // The client cannot learn that aborted records were skipped, so they do not count against the timeout.
         if (body && next != before) continue;
         next = before;
-        const Status waited = co_await call.back_off(interval, deadline);
+        const Status waited =
+            co_await call.back_off(backoff.next(call.runtime().random()), deadline);
         if (!waited) co_return body;
     }
 }
