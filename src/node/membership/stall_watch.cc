@@ -131,8 +131,9 @@ void StallWatch::check_disks() {
     constexpr int kMaxSteps = 12;
     constexpr int kMaxExtraTimeouts = 3;
     if (oldest.since != kNever) {
-        const Instant expected_end = oldest.since + (kMaxSteps * slow_disks_.metadata_commit());
-        oldest.since = std::min(std::max(metadata_disk_worked_at_, expected_end),
+        const Instant explained_until =
+            std::min(runtime_.now(), oldest.since + (kMaxSteps * slow_disks_.metadata_commit()));
+        oldest.since = std::min(std::max(metadata_disk_worked_at_, explained_until),
                                 oldest.since + (kMaxExtraTimeouts * disk_timeout_));
     }
     for (const Probe& one : probes_) {
