@@ -12,6 +12,7 @@
 #include "base/settings/access.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "features/console/history/save_schedule.h"
 #include "ottla/workers.h"
 #include "shard/metadata_view.h"
 
@@ -22,11 +23,8 @@ namespace {
 /// With more committed offsets, the lag is measured less often than it is recorded.
 constexpr size_t kPartitionsPerStep = 5000;
 constexpr Duration kEventInterval = std::chrono::seconds(1);
-constexpr Duration kSaveInterval = std::chrono::seconds(30);
 /// After a new event.
 constexpr Duration kMinSaveInterval = std::chrono::seconds(5);
-/// A large file is saved less often.
-constexpr size_t kMaxSavedBytesPerSecond = 32UZ * 1024;
 
 Task<> until_stopped(Task<Status> loop) { (void)co_await std::move(loop); }
 
@@ -220,15 +218,15 @@ Task<size_t> Recorder::save() {
 
 Task<Status> Recorder::keep_saved() {
     uint64_t saved_revision = 0;
-    for (Instant due = frontend_.runtime().now() + kSaveInterval;;) {
+    Runtime& runtime = frontend_.runtime();
+    SaveSchedule schedule(runtime.now());
+    while (true) {
         CO_TRY_STATUS(co_await background_.sleep_for(kMinSaveInterval));
-        if (frontend_.runtime().now() < due && events_.revision() == saved_revision) continue;
+        const Instant now = runtime.now();
+        if (!schedule.is_due(now, events_.revision() != saved_revision)) continue;
         saved_revision = events_.revision();
-        due = frontend_.runtime().now() + kSaveInterval;
         const size_t bytes = co_await save();
-        const Duration pause = std::chrono::seconds(bytes / kMaxSavedBytesPerSecond);
-        if (pause > kMinSaveInterval)
-            CO_TRY_STATUS(co_await background_.sleep_for(pause - kMinSaveInterval));
+        schedule.note_save(now, bytes);
     }
 }
 

@@ -10,6 +10,7 @@
 
 #include "features/console/history/event_log.h"
 #include "features/console/history/history_file.h"
+#include "features/console/history/save_schedule.h"
 
 namespace ottla::console::history {
 namespace {
@@ -32,6 +33,24 @@ ClusterEvent deletion(int64_t from, int64_t to) {
             .from = Offset{from},
             .to = Offset{to},
             .time = kNoon};
+}
+
+TEST(SaveSchedule, AnEventIsSavedAtOnceAndManyStayWithinTheRate) {
+    constexpr size_t kBytes = 100UZ * 32 * 1024;
+    const Instant start{std::chrono::hours(1)};
+    const auto at = [&start](int seconds) { return start + std::chrono::seconds(seconds); };
+    SaveSchedule schedule(start);
+    schedule.note_save(start, kBytes);
+    EXPECT_TRUE(schedule.is_due(at(5), true));
+    EXPECT_FALSE(schedule.is_due(at(99), false));
+    EXPECT_TRUE(schedule.is_due(at(100), false));
+    int saves = 0;
+    for (int second = 5; second <= 10'000; second += 5) {
+        if (!schedule.is_due(at(second), true)) continue;
+        schedule.note_save(at(second), kBytes);
+        ++saves;
+    }
+    EXPECT_EQ(saves, 106);
 }
 
 TEST(ClusterEvents, HaveTheValuesOfSettingsButNoSecret) {
