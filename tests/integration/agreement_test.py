@@ -140,6 +140,8 @@ class Partitions(Agreement):
             tool = ottla_tool("consumer-groups", "--bootstrap-server", cluster.address, "--describe", "--group", "g")
             self.assertRegex(tool.stdout.decode(), r"t +0 +3 +10 +7 .*\ng +t +1 +3 +- +- ")
             self.assertEqual(total(alive, "ottla_group_lag_unknown_partitions"), 1)
+            ages = re.findall(r"(?m)^ottla_group_lag_\w*seconds", "".join(page(node, "/metrics") for node in alive))
+            self.assertEqual(ages, ["ottla_group_lag_min_seconds"])
             size = dict(series(alive, "ottla_topic_size_bytes"))['topic="t"']
             rows = [
                 (row["log_start"], row["log_end"], row["size_bytes"]) for row in ask(cluster, "topic", "describe", "t")

@@ -179,7 +179,8 @@ Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
     for (const auto& [whose, lag] : lags) {
         if (slices.is_over()) co_await runtime.yield();
         const std::string& named = labels[next++];
-        if (lag.is_measured && !lag.has_undated) out.line(named, fmt::to_string(seconds(lag.age)));
+        if (lag.is_measured && !lag.has_undated && lag.unknown_partitions == 0)
+            out.line(named, fmt::to_string(seconds(lag.age)));
     }
     out.begin(
         "ottla_group_lag_min_seconds",

@@ -28,10 +28,6 @@ bool EndHistory::needs_timestamp(Offset offset) const {
            !std::ranges::binary_search(samples_, offset, {}, &Sample::end);
 }
 
-bool EndHistory::knows_age(Offset offset) const {
-    return is_observed(offset) || (!has_invalid_timestamp_ && !needs_timestamp(offset));
-}
-
 void EndHistory::add_older(std::optional<Instant> written, Offset offset) {
     if (!needs_timestamp(offset)) return;
     has_invalid_timestamp_ = !written;

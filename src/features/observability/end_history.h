@@ -27,8 +27,6 @@ public:
     /// The record at `offset` was written at `written`. This is ignored unless it `needs_timestamp`. Nothing means that
     /// its timestamp is no time in the past, and no timestamp of the partition is trusted then.
     void add_older(std::optional<Instant> written, Offset offset);
-    /// Otherwise `age` is only a lower bound.
-    [[nodiscard]] bool knows_age(Offset offset) const;
     /// How long the record at `offset` has been there; zero for one that is still to come.
     [[nodiscard]] Duration age(Instant now, Offset offset) const;
     [[nodiscard]] size_t size() const { return samples_.size(); }

@@ -39,7 +39,7 @@ void add_age(Lag& lag,
         age = std::chrono::milliseconds(queue->late_ms);
     } else {
         lag.has_unobserved = lag.has_unobserved || !history.is_observed(oldest);
-        lag.has_undated = lag.has_undated || !history.knows_age(oldest);
+        lag.has_undated = lag.has_undated || history.needs_timestamp(oldest);
     }
     lag.age = std::max(lag.age, age);
 }

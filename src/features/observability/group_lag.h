@@ -27,7 +27,7 @@ struct Lag {
     uint64_t unknown_partitions = 0;
     /// An unread record is older than this node's first look, so `age` depends on its producer's clock.
     bool has_unobserved = false;
-    /// The timestamp of such a record is not read yet, or is invalid, so `age` is only a lower bound.
+    /// The timestamp of such a record is not read yet, so `age` is only a lower bound.
     bool has_undated = false;
 };
 /// By group and topic.

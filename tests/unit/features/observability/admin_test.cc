@@ -67,8 +67,8 @@ TEST_F(AdminTest, MetricsSayWhatTheNodeDoesAndHowFarGroupsAreBehind) {
     EXPECT_TRUE(
         has_line(text, "ottla_request_duration_seconds_count{api=\"Produce\",side=\"clients\"} 1"));
     EXPECT_TRUE(has_line(text, "ottla_group_lag_records{group=\"readers\",topic=\"t\"} 2"));
-    EXPECT_FALSE(text.contains("\nottla_group_lag_seconds{")) << "the timestamps are of 1970";
-    const std::string age = "\nottla_group_lag_min_seconds{group=\"readers\",topic=\"t\"} ";
+    EXPECT_TRUE(text.contains("\nottla_group_lag_min_seconds{")) << "the timestamps are of 1970";
+    const std::string age = "\nottla_group_lag_seconds{group=\"readers\",topic=\"t\"} ";
     const size_t at = text.find(age);
     ASSERT_NE(at, std::string::npos);
     EXPECT_NEAR(std::stod(text.substr(at + age.size())), 10, 2);

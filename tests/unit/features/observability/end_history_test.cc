@@ -66,10 +66,10 @@ TEST(EndHistory, AnAgeIsUnknownUntilItsTimestampIsRead) {
     EndHistory history;
     history.see(at(0s), Offset{100}, Offset{10});
     history.see(at(10s), Offset{200}, Offset{10});
-    EXPECT_FALSE(history.knows_age(Offset{10}));
-    EXPECT_TRUE(history.knows_age(Offset{100}));
+    EXPECT_TRUE(history.needs_timestamp(Offset{10}));
+    EXPECT_FALSE(history.needs_timestamp(Offset{100}));
     history.add_older(at(-800s), Offset{10});
-    EXPECT_TRUE(history.knows_age(Offset{10}));
+    EXPECT_FALSE(history.needs_timestamp(Offset{10}));
     EXPECT_FALSE(history.is_observed(Offset{10}));
 }
 
@@ -79,9 +79,9 @@ TEST(EndHistory, AnInvalidTimestampLeavesALowerBoundAndCausesNoMoreReads) {
     history.add_older(std::nullopt, Offset{10});
     history.see(at(30s), Offset{200}, Offset{10});
     EXPECT_FALSE(history.needs_timestamp(Offset{10}));
-    EXPECT_FALSE(history.knows_age(Offset{10}));
+    EXPECT_FALSE(history.is_observed(Offset{10}));
     EXPECT_EQ(history.age(at(30s), Offset{10}), 30s);
-    EXPECT_TRUE(history.knows_age(Offset{150}));
+    EXPECT_TRUE(history.is_observed(Offset{150}));
     history.see(at(60s), Offset{200}, Offset{200});
     EXPECT_TRUE(history.needs_timestamp(Offset{150})) << "after a reset of the group's offset";
 }
