@@ -23,8 +23,6 @@ namespace {
 
 /// The commits of other brokers are shorter than the slow disk's by this factor, or all storage is slow.
 constexpr int64_t kMinSpeedRatio = 4;
-/// A broker's whole handover has 5 s.
-constexpr Duration kMaxWaitForSlowReplicas = std::chrono::seconds(3);
 
 /// Whether at least half of the other brokers that write have only much faster disks. One broker of many would not
 /// do, because on shared storage some broker is always lucky.

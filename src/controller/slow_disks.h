@@ -10,12 +10,16 @@
 // pure
 #pragma once
 
+#include <chrono>
 #include <vector>
 
 #include "controller/elections.h"
 #include "protocol/metadata_records.h"
 
 namespace ottla::controller {
+
+/// A slow replica needs several writes to learn of its new leader and to catch up.
+inline constexpr Duration kMaxWaitForSlowReplicas = std::chrono::seconds(12);
 
 /// The records that bring the marks in line with the brokers' reports. `view` has sessions.
 std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view);

@@ -8,10 +8,12 @@
 #include <utility>
 
 #include "base/settings/replication.h"
+#include "controller/slow_disks.h"
 #include "node/listeners/listener_checks.h"
 #include "node/listeners/protection.h"
 #include "node/membership/usage_reports.h"
 #include "node/partitions/tiered_topics.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::node {
 
@@ -147,7 +149,9 @@ Task<> Node::hand_over() {
     // `docker compose down` kills after ten seconds, and the logs have to be closed too.
     constexpr Duration kTimeout = std::chrono::seconds(5);
     const bool wanted = facts_.settings.flag(setting::kControlledShutdownEnable);
-    if (wanted) co_await membership_.hand_over(kTimeout);
+    const bool may_wait = !metadata::SlowDisks(frontend_.services().metadata.image()).empty();
+    const Duration wait = may_wait ? controller::kMaxWaitForSlowReplicas : Duration();
+    if (wanted) co_await membership_.hand_over(wait + kTimeout);
 }
 
 Task<> Node::begin_leaving() {

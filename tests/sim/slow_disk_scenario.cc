@@ -310,12 +310,13 @@ private:
     void another_stops() {
         start(Changes::within_limits);
         const size_t first = random_.below(5);
-        slow_down(broker(first), draw_delay());
+        slow_down(broker(first), random_.below(2) == 0 ? 700ms : draw_delay());
+        writes_.timeout = 45s;
         wait(std::chrono::milliseconds(random_.between(500, 6'000)));
         if (min_isr_ == 3) return;
         stopped_ = BrokerId{broker(first + 1).id};
         broker(first + 1).stop();
-        wait(3s);
+        wait(10s);
     }
 
     void one_keeps_changing() {
