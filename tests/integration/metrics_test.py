@@ -170,7 +170,7 @@ class GroupLag(unittest.TestCase):
 
             wait_until(lambda: count_ages() == 3)
 
-    def test_no_age_is_too_low_with_many_topics_or_timestamps_in_the_future(self):
+    def test_many_topics_get_their_ages_and_a_future_timestamp_gives_a_lower_bound(self):
         names = [f"t{number}" for number in range(250)]
         with Observed("offsets.topic.num.partitions=1") as broker:
             with broker.connect() as client:
@@ -186,10 +186,10 @@ class GroupLag(unittest.TestCase):
 
             def count_ages():
                 found = ages(broker, "seconds")
-                self.assertEqual({name: age for name, age in found.items() if age < 800}, {})
+                self.assertLessEqual({name for name, age in found.items() if age < 800}, {"ahead"})
                 return len(found)
 
-            wait_until(lambda: count_ages() == len(names))
+            wait_until(lambda: count_ages() == len(names) + 1)
             self.assertLess(ages(broker, "min_seconds")["ahead"], 800)
 
     def test_each_group_has_its_own_age_after_a_restart(self):
