@@ -211,22 +211,23 @@ Task<Status> StoreTakeover::add_later_commits(const RestoredPartition& partition
     Codecs codecs;
     PositionRewriter positions(plan_, partition.name.topic, codecs);
     // The safe part is read only to learn which groups have an offset.
-    for (const bool is_later : {false, true}) {
-        for (const remote::Extent& stored : is_later ? partition.records : partition.head.extents) {
-            const Result<Buffer> batches = co_await store_.read_extent(stored);
-            if (!batches) {
-                CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
-                continue;
-            }
-            const auto from = is_later ? std::optional(partition.head.end) : std::nullopt;
-            CO_TRY(const Buffer rewritten, positions.rewrite_all(*batches, from));
-            if (!is_later || rewritten.empty()) continue;
-            remote::Extent& extent = backup.extents.emplace_back(
-                packs.add(partition.name.topic_id, rewritten, owner_.generation, plan_.time));
-            extent.hash = remote::content_hash(rewritten);
-            extent.end = stored.end;
-            if (packs.is_full()) CO_TRY_STATUS(co_await packs.flush(store_));
+    std::vector<remote::Extent> extents = partition.head.extents;
+    extents.insert(extents.end(), partition.records.begin(), partition.records.end());
+    for (size_t i = 0; i < extents.size(); ++i) {
+        const Result<Buffer> batches = co_await store_.read_extent(extents[i]);
+        if (!batches) {
+            CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
+            continue;
         }
+        const bool is_later = i >= partition.head.extents.size();
+        const auto from = is_later ? std::optional(partition.head.end) : std::nullopt;
+        CO_TRY(const Buffer rewritten, positions.rewrite_all(*batches, from));
+        if (!is_later || rewritten.empty()) continue;
+        remote::Extent& extent = backup.extents.emplace_back(
+            packs.add(partition.name.topic_id, rewritten, owner_.generation, plan_.time));
+        extent.hash = remote::content_hash(rewritten);
+        extent.end = extents[i].end;
+        if (packs.is_full()) CO_TRY_STATUS(co_await packs.flush(store_));
     }
     backup.end = partition.end();
     backup.last_epoch = partition.stored->last_epoch;

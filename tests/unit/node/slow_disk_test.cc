@@ -12,11 +12,14 @@ protected:
     static constexpr uint64_t kReserve = 8U << 20U;
 
     void SetUp() override {}
+    void boot_all() {
+        world_.network().faults.stall = 0;
+        ClusterWorld::SetUp();
+    }
     void start(std::string_view setting = "ottla.disk.reserve.bytes",
                const std::string& value = std::to_string(kReserve)) {
         ASSERT_TRUE(settings_.set(setting, value, Settings::Source::file));
-        world_.network().faults.stall = 0;
-        ClusterWorld::SetUp();
+        boot_all();
         create("t", {kObserver, 1, 2});
         keep_writing(3s);
         disk(kObserver).faults.slow_under = "/data";
@@ -88,8 +91,7 @@ TEST_F(SlowDisk, StaysOutThroughAnElectionOfTheController) {
 }
 
 TEST_F(SlowDisk, KeepsItsNodeReadyWhileThatResignsAsController) {
-    world_.network().faults.stall = 0;
-    ClusterWorld::SetUp();
+    boot_all();
     const int32_t active = quorum().leader_id;
     create("t", {kObserver, active, (active % 3) + 1});
     keep_writing(3s);
