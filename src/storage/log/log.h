@@ -6,12 +6,7 @@
 // returns; the journal makes it durable, the flusher fills the segment files behind it
 // (DESIGN 7.2, 7.3).
 //
-//   log_start <= local_log_start ... synced_end <= flushed_end ... log_end, durable_end <= log_end
-//
-//   log_end      assigned, in memory: sequence checks, what followers may read
-//   durable_end  its journal group is synced (relaxed: in the pending file): high watermark, acks, ISR entry
-//   flushed_end  in the segment file: chunks above it are pinned
-//   synced_end   segment synced and checkpointed: where replay starts
+// Its offsets, such as log_end and durable_end, are defined in storage/state/log_ends.h.
 //
 // Invariants: ends never go back except by truncate_to; durable_end moves only over whole batches,
 // in order; bytes that were handed out never change; file effects of a log pass through one ordered

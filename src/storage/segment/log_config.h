@@ -16,8 +16,8 @@
 namespace ottla::storage {
 
 enum class Durability : uint8_t {
-    strict,   ///< durable_end moves when the journal group is synced
-    relaxed,  ///< ... when it is in the pending file: survives kill -9, not a power cut
+    strict,   ///< An acknowledged record survives a power cut (log_ends.h).
+    relaxed,  ///< An acknowledged record survives kill -9, but perhaps not a power cut.
 };
 
 struct TieringConfig {
@@ -63,15 +63,15 @@ struct StorageSettings {
     /// unflushed bytes.
     size_t chunk_budget_bytes = 32UZ * 1024 * 1024;
     size_t chunk_bytes = 1024UZ * 1024;
-    /// A fixed commit window (commit_window.h). Nothing: it follows the disk, from a quarter of a chunk to a whole one.
+    /// A fixed commit window (commit_planner.h). Nothing: it follows the disk, from a quarter of a chunk to a whole one.
     std::optional<size_t> commit_window_bytes;
     /// A log with so many bytes in one journal group writes them to its segment instead (direct_writer.h).
     /// Nothing: never.
     std::optional<size_t> direct_write_min_bytes;
-    /// That happens only under a backlog, and the size rises if the device is short of operations (write_path.h).
+    /// That happens only under a backlog, and the size rises if the device is short of operations (commit_planner.h).
     bool follows_device = false;
     /// Shards share their commits only on a device that is slower than this, and if a commit would have so many
-    /// appends on average (commit_sharer.h).
+    /// appends on average (commit_planner.h).
     Duration shared_commit_min_latency = std::chrono::microseconds(500);
     double shared_commit_min_appends = 1;
     size_t shared_commit_file_bytes = 8UZ * 1024 * 1024;

@@ -5,12 +5,22 @@
 //   log start <= start <= durable <= end     synced <= flushed <= end     high watermark <= end
 //
 //   log start       the first offset that clients may ask for. Up to `start`, records are in the remote store only
-//   start           the first offset that the local segments serve
-//   end             assigned, in memory: the next record gets it
-//   durable         its journal group is synced (of a relaxed log: written)
+//   start           the first offset that the local segments serve (Log::local_log_start)
+//   end             assigned, in memory: the next record gets it. Sequence checks and followers see up to here
+//   durable         records below it may be acknowledged, with any `acks`. It limits the high watermark, and a follower fetches from it
 //   flushed         in the segment file; journal memory above it is pinned
 //   synced          the segment file is synced and a checkpoint says so: a replay starts there
 //   high watermark  as the partition noted it, for the checkpoint file
+//
+// `durable` advances, over whole batches and in order, at the first of these events (journal/commit_planner.h tells which
+// of them a load gets):
+//
+//   event                                                        for            the records survive
+//   Their group is committed: the journal file is synced, and    every log      a power cut
+//   so are the segments that the group has written directly.
+//   A shared commit has synced an early copy of their entries.   every log      a power cut
+//   An early copy is written to the pending file, unsynced.      relaxed logs   the end of the process (kill -9). They
+//                                                                               survive a power cut after their commit.
 //
 // Invariant: that order, checked where one of them moves. They only rise; a truncation alone takes
 // them back, never below the start. pure
