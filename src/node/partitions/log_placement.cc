@@ -85,13 +85,12 @@ bool LogPlacement::place_offline(const metadata::Partition& partition,
     return true;
 }
 
-bool LogPlacement::remove(const broker::PartitionKey& key) {
+std::optional<std::string> LogPlacement::remove(const broker::PartitionKey& key) {
     auto removed = hosted_.extract(key);
-    if (removed.empty()) return false;
+    if (removed.empty()) return std::nullopt;
     count_removal(removed.mapped());
-    if (directories_.size() + failed_.size() > 1)
-        former_.insert_or_assign(key, std::move(removed.mapped()));
-    return true;
+    if (directories_.size() + failed_.size() > 1) former_.insert_or_assign(key, removed.mapped());
+    return std::move(removed.mapped());
 }
 
 const storage::ServedDirectory* LogPlacement::failed_directory(const Uuid& id) const {

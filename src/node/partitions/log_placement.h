@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -45,13 +46,13 @@ public:
                        RoleChange& role);
     /// A log is in another directory now.
     void moved(const broker::AssignedLog& log);
-    /// False: it was not hosted.
-    bool remove(const broker::PartitionKey& key);
+    /// Returns its directory, or nothing if it was not hosted.
+    std::optional<std::string> remove(const broker::PartitionKey& key);
     /// The next `place` of this replica chooses that directory.
     void prefer(const broker::PartitionKey& key, std::string path) {
         former_[key] = std::move(path);
     }
-    /// The partition was deleted, so it will not come back.
+    /// The partition was deleted. If it is undeleted, the trash knows its directory.
     void forget(const broker::PartitionKey& key) { former_.erase(key); }
 
     void note_misplaced(const metadata::Partition& partition, const FileWork& work);

@@ -245,7 +245,6 @@ Task<> PartitionManager::plan_obsolete(const metadata::MetadataImage& image,
             work.keep_as = {work.name, work.key.topic_id, storage::KeepReason::deleted};
         } else if (fate == Fate::rename) {
             work.keep_as = {work.name, work.key.topic_id, storage::KeepReason::unexplained};
-            placement_.prefer(work.key, work.log_dir);
         }
         add_removal(std::move(work), plan);
     }
@@ -277,7 +276,8 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
                                     std::optional<storage::KeptLog> keep_as) {
     const broker::PartitionKey key{topic.id, index};
     withdrawing_.erase(key);
-    if (!placement_.remove(key)) return;
+    std::optional<std::string> log_dir = placement_.remove(key);
+    if (!log_dir) return;
     trash_.release(key);
     RoleChange role;
     role.key = key;
@@ -286,6 +286,7 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
     files.kind = FileWork::Kind::remove;
     files.key = key;
     files.name = {topic.name, index};
+    files.log_dir = *std::move(log_dir);
     files.keep_as = std::move(keep_as);
     plan.roles[broker::owner_of(key, facts_.shard_count)].push_back(std::move(role));
     add_removal(std::move(files), plan);
@@ -473,8 +474,7 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     for (FileWork& work : works) {
         if (slice.is_over()) co_await slice.yield();
         if (work.is_blocked) blocked_.emplace(work.log_dir, work.name);
-        if (work.restores && work.kept && !work.lacks_space && image_ &&
-            placement_.is_hosted(work.key)) {
+        if (work.restores && work.is_unusable && image_ && placement_.is_hosted(work.key)) {
             const metadata::Partition* const partition = partition_in(*image_, work.key);
             if (partition != nullptr &&
                 metadata::must_withdraw({*image_, work.key.topic_id}, *partition, facts_.id))

@@ -112,6 +112,9 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
         co_return co_await std::move(opening);
     }
     if (config == nullptr) co_return nullptr;
+    // The copy was claimed on its way into or out of the trash.
+    if (work.restores && work.is_unverified)
+        co_return fail(ErrorCode::not_found, "the trash does not have its log");
     co_return create(shard, work.key, work.name, work.log_dir);
 }
 
@@ -127,12 +130,14 @@ Task<> open(broker::Shard& shard, FileWork& work) {
     const Result<storage::Log*> log = co_await open_log(shard, work);
     if (!log) {
         work.lacks_space = log.error().code == ErrorCode::no_space;
+        work.is_unusable = !work.lacks_space;
         shard.partitions().cannot_open(work.key);
-        if (!work.lacks_space) say(shard, work.name, "cannot be opened", log.error());
+        if (work.is_unusable) say(shard, work.name, "cannot be opened", log.error());
         if (work.lacks_space && !is_retry) {
             say(shard, work.name, "cannot be opened until disk space is freed", log.error());
         }
-        if (work.found || work.kept) shard.partitions().replica_events().log_unusable(work.name);
+        if (work.found || work.kept || work.is_unverified)
+            shard.partitions().replica_events().log_unusable(work.name);
         co_return;
     }
     if (*log == nullptr || !shard.log_opened(work.key, **log)) co_return;

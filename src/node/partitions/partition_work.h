@@ -57,6 +57,8 @@ struct FileWork {
     std::vector<storage::FoundCopy> copies;
     /// open: the last attempt met a full disk.
     bool lacks_space = false;
+    /// open: it has failed for another reason, and is not tried again.
+    bool is_unusable = false;
 };
 
 Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes);

@@ -113,6 +113,9 @@ storage::KeptLog Trash::as_unexplained(const metadata::MetadataImage& image,
 
 std::optional<std::string> Trash::directory_of(const PartitionKey& key,
                                                const Uuid& assigned) const {
+    if (const auto [first, end] = arriving_.equal_range(key);
+        first != end && directories_.contains(std::prev(end)->second))
+        return std::prev(end)->second;
     std::optional<std::string> found;
     for (auto at = entries_.lower_bound({key, {}}); at != entries_.end() && at->first.first == key;
          ++at) {
@@ -128,7 +131,7 @@ bool Trash::claim(const PartitionKey& key) {
 }
 
 void Trash::on_planned(const FileWork& work) {
-    if (work.keep_as) arriving_.insert(key_of(*work.keep_as));
+    if (work.keep_as) arriving_.emplace(key_of(*work.keep_as), work.log_dir);
 }
 
 void Trash::on_start(FileWork& work) {
@@ -140,7 +143,7 @@ void Trash::on_start(FileWork& work) {
 }
 
 void Trash::on_end(FileWork& work) {
-    if (work.keep_as) arriving_.erase(arriving_.find(key_of(*work.keep_as)));
+    if (work.keep_as) arriving_.erase(arriving_.lower_bound(key_of(*work.keep_as)));
     if (work.restores && !work.kept && !arriving_.contains(work.key)) release(work.key);
     if (work.kept) add(*std::exchange(work.kept, std::nullopt));
     if (!std::exchange(is_check_due_, true)) changed_.notify_all();
@@ -215,7 +218,7 @@ std::optional<broker::TrashListing::value_type> Trash::describe(const Uuid& id) 
     const std::vector<metadata::DeletedPartition> partitions = recorded.partitions();
     broker::TrashListing::value_type topic{.topic_id = id};
     const auto arriving = arriving_.lower_bound(first);
-    topic.is_busy = arriving != arriving_.end() && arriving->topic_id == id;
+    topic.is_busy = arriving != arriving_.end() && arriving->first.topic_id == id;
     TrashState state = deleted ? TrashState::deleted : TrashState::purging;
     for (auto at = entries_.lower_bound({first, {}});
          at != entries_.end() && at->second.log.topic_id == id; ++at) {
@@ -251,7 +254,7 @@ Task<broker::TrashListing> Trash::list(Uuid held) {
     if (!image_) co_return listing;
     std::set<Uuid> ids{held};
     if (held.is_zero()) {
-        for (const PartitionKey& key : arriving_) ids.insert(ids.end(), key.topic_id);
+        for (const auto& [key, log_dir] : arriving_) ids.insert(ids.end(), key.topic_id);
     }
     const std::vector<Key> keys = co_await keys_of(held);
     if (held.is_zero()) {

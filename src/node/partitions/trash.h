@@ -44,7 +44,8 @@ public:
     [[nodiscard]] storage::KeptLog as_unexplained(const metadata::MetadataImage& image,
                                                   const broker::PartitionKey& key,
                                                   const TopicPartition& name) const;
-    /// The directory that has the log: of several, the one with the id `assigned`.
+    /// The directory in which the log is being set aside, or else the one that has it: of several,
+    /// the one with the id `assigned`.
     [[nodiscard]] std::optional<std::string> directory_of(const broker::PartitionKey& key,
                                                           const Uuid& assigned = {}) const;
     /// Reserves the log for a new replica. False: there is none, and none is on its way.
@@ -108,7 +109,8 @@ private:
     /// By path.
     std::map<std::string, Uuid> directories_;
     std::map<Key, Entry> entries_;
-    std::multiset<broker::PartitionKey> arriving_;
+    /// The logs that are being set aside and their directories, in the order of that work.
+    std::multimap<broker::PartitionKey, std::string> arriving_;
     std::set<broker::PartitionKey> claimed_;
     /// Topics that are being undeleted, and until when.
     std::map<Uuid, Instant> held_;

@@ -68,6 +68,28 @@ protected:
         stop(5);
         come_back(6);
     }
+    /// Broker 6 has "t" in its second directory, which is not where it would create a new log.
+    void begin_in_second_directory() {
+        ASSERT_TRUE(settings_.set("log.dirs", "/data,/second", Settings::Source::file));
+        for (int i = 0; i < 3; ++i) come_back(add_machine());
+        create("first", {6});
+        create("t", {5, 6, 7});
+        ASSERT_EQ(write(5, "t", {"a", "b"}), 0);
+        delete_topic("first");
+        ASSERT_TRUE(disk(6).exists("/second/t-0"));
+    }
+    /// The undelete sees only 5, which then fails. By then 6 has not yet set its log aside.
+    void undelete_during_a_slow_deletion() {
+        disk(6).faults.slow_under = "/second";
+        disk(6).faults.slow_by = 6s;
+        delete_topic("t");
+        shut_down(7);
+        undelete("u", {5});
+        ASSERT_EQ(state("u").eligible_leader_replicas, (Ids{6, 7}));
+        process(5).machine().power_cut();
+        disk(6).faults.slow_under.clear();
+        world_.run_for(30s);
+    }
 
 private:
     Uuid id_;
@@ -100,6 +122,27 @@ TEST_F(UndeletedTopic, NorDoesOneThatWasStoppedWhileItRemovedItsCopy) {
     come_back(7);
     EXPECT_EQ(read_from_leader("t"), (Values{"a", "b"}));
     EXPECT_EQ(state("t").isr_nodes, (Ids{7, 6}));
+}
+
+TEST_F(UndeletedTopic, ACopyOnItsWayIntoTheTrashIsRestoredInItsOwnDirectory) {
+    begin_in_second_directory();
+    undelete_during_a_slow_deletion();
+    EXPECT_EQ(state("u").leader_id, 6);
+    EXPECT_EQ(read_from_leader("u"), (Values{"a", "b"}));
+}
+
+TEST_F(UndeletedTopic, ABrokerWhoseCopyNeverReachesTheTrashDoesNotLead) {
+    begin_in_second_directory();
+    disk(6).plan({.of_file = false,
+                  .name_kind = FileSystemOp::Kind::put,
+                  .path = "/second/t-0/.ottla-catalogue",
+                  .error = ErrorCode::no_space});
+    undelete_during_a_slow_deletion();
+    ASSERT_EQ(lines_with("the disk is full, so it was deleted"), 1);
+    EXPECT_EQ(state("u").leader_id, -1);
+    come_back(7);
+    EXPECT_EQ(read_from_leader("u"), (Values{"a", "b"}));
+    EXPECT_EQ(state("u").isr_nodes, (Ids{7, 6}));
 }
 
 #ifdef OTTLA_PLANTED_BUGS
