@@ -39,11 +39,6 @@ Producer::Lane& Producer::lane(const std::string& topic, int32_t partition) {
     return lanes_.try_emplace({topic, partition}, client_.runtime()).first->second;
 }
 
-void Producer::start_over() {
-    id_ = kNoProducer;
-    for (auto& [name, lane] : lanes_) lane.next_sequence = 0;
-}
-
 Task<Result<Connection*>> Producer::coordinator(Instant deadline) {
     if (!options_.transactional_id) co_return co_await client_.any(deadline);
     CO_TRY(const Coordinator found,
@@ -56,8 +51,8 @@ Task<Status> Producer::add_to_transaction(std::string topic, int32_t partition, 
     CO_TRY(Connection * connection, co_await coordinator(deadline));
     protocol::AddPartitionsToTxnRequest request;
     request.v3_and_below_transactional_id = *options_.transactional_id;
-    request.v3_and_below_producer_id = id_.value();
-    request.v3_and_below_producer_epoch = epoch_.value();
+    request.v3_and_below_producer_id = sequencer_.id().value();
+    request.v3_and_below_producer_epoch = sequencer_.epoch().value();
     request.v3_and_below_topics.push_back({topic, {partition}});
     CO_TRY(const auto response,
            co_await connection->call(std::move(request), deadline, kMaxAddPartitions));
@@ -77,20 +72,21 @@ Task<Status> Producer::commit(Instant deadline) {
     CO_TRY(Connection * connection, co_await coordinator(deadline));
     protocol::EndTxnRequest request;
     request.transactional_id = *options_.transactional_id;
-    request.producer_id = id_.value();
-    request.producer_epoch = epoch_.value();
+    request.producer_id = sequencer_.id().value();
+    request.producer_epoch = sequencer_.epoch().value();
     request.committed = true;
     CO_TRY(const auto response,
            co_await connection->call(std::move(request), deadline, kMaxEndTxn));
     co_return transaction_status(*options_.transactional_id, response.error_code);
 }
 
-Result<Buffer> Producer::build_batch(const std::vector<RecordToSend>& records, int32_t sequence) {
+Result<Buffer> Producer::build_batch(const std::vector<RecordToSend>& records,
+                                     Sequencer::Stamp stamp) {
     BatchBuilder builder(codecs_, {.compression = options_.compression,
                                    .transactional = options_.transactional_id.has_value(),
-                                   .producer_id = id_,
-                                   .producer_epoch = epoch_,
-                                   .base_sequence = id_ == kNoProducer ? kNoSequence : sequence});
+                                   .producer_id = stamp.id,
+                                   .producer_epoch = stamp.epoch,
+                                   .base_sequence = stamp.sequence});
     const WallTime now = client_.runtime().wall_time();
     std::vector<RecordHeader> headers;
     for (const RecordToSend& record : records) {
@@ -107,32 +103,25 @@ Result<Buffer> Producer::build_batch(const std::vector<RecordToSend>& records, i
                             batch.size(), options_.max_batch_bytes));
 }
 
-Task<Status> Producer::ensure_id(Instant deadline) {
+Task<Status> Producer::ensure_id(std::string topic, Instant deadline) {
     if (options_.acks != -1 || !options_.is_idempotent) co_return Status();
-    CO_TRY_STATUS(co_await asking_for_id_.take(1));
-    Status result;
-    if (id_ == kNoProducer) {
-        auto connection = co_await coordinator(deadline);
-        if (!connection) {
-            result = std::unexpected(connection.error());
-        } else {
-            protocol::InitProducerIdRequest request;
-            request.transactional_id = options_.transactional_id;
-            request.transaction_timeout_ms = options_.transaction_timeout_ms;
-            auto answer = co_await (*connection)->call(std::move(request), deadline);
-            if (!answer) {
-                result = std::unexpected(answer.error());
-            } else if (answer->error_code != 0) {
-                const auto code = static_cast<ErrorCode>(answer->error_code);
-                result = fail(code, fmt::format("cannot get a producer id: {}", name_of(code)));
-            } else {
-                id_ = ProducerId{answer->producer_id};
-                epoch_ = ProducerEpoch{answer->producer_epoch};
-            }
-        }
-    }
-    asking_for_id_.give_back(1);
-    co_return result;
+    if (sequencer_.id() != kNoProducer && sequencer_.epochs_left() > 0) co_return Status();
+    CO_TRY(Connection * connection, co_await coordinator(deadline));
+    protocol::InitProducerIdRequest request;
+    request.transactional_id = options_.transactional_id;
+    request.transaction_timeout_ms = options_.transaction_timeout_ms;
+    CO_TRY(const auto response, co_await connection->call(std::move(request), deadline));
+    const auto code = static_cast<ErrorCode>(response.error_code);
+    // Brokers give a producer id to every user who may write to some topic.
+    if (code == ErrorCode::cluster_authorization_failed)
+        co_return fail(ErrorCode::topic_authorization_failed,
+                       fmt::format("not authorized to write to topic {}", topic));
+    if (code != ErrorCode::none)
+        co_return fail(code, fmt::format("cannot get a producer id: {}", name_of(code)));
+    if (response.producer_epoch == INT16_MAX)
+        co_return fail(ErrorCode::malformed, "the new producer id has no epoch left");
+    sequencer_ = {ProducerId{response.producer_id}, ProducerEpoch{response.producer_epoch}};
+    co_return Status();
 }
 
 Task<Result<Offset>> Producer::append(std::string topic,
@@ -154,40 +143,32 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
                                               Instant deadline) {
     Runtime& runtime = client_.runtime();
     const Instant began = runtime.now();
+    const TopicPartition name{topic, PartitionIndex{partition}};
     Buffer batch;
-    ProducerId batch_id = kNoProducer;
-    int64_t sends = 0;
-    for (bool is_first_attempt = true;; is_first_attempt = false) {
-        Result<Offset> result = fail(ErrorCode::none);
+    for (int64_t sends = 0;;) {
         // A broker that is paused or cut off says nothing at all: the next attempt asks another one.
         const Instant until = std::min(deadline, runtime.now() + options_.request_timeout);
-        const Status ready = co_await ensure_id(until);
-        if (!ready && ready.error().code == ErrorCode::cluster_authorization_failed) {
-            // Brokers give a producer id to every user who may write to some topic.
-            result = fail(ErrorCode::topic_authorization_failed,
-                          fmt::format("not authorized to write to topic {}", topic));
-        } else if (!ready) {
+        CO_TRY_STATUS(co_await asking_for_id_.take(1));
+        const Status ready = co_await ensure_id(topic, until);
+        asking_for_id_.give_back(1);
+        Result<Offset> result = kNoOffset;
+        if (!ready) {
             result = std::unexpected(ready.error());
         } else {
-            Lane& own = lane(topic, partition);
-            if (batch.empty()) {
-                batch_id = id_;
-                CO_TRY(batch, build_batch(records, own.next_sequence));
+            if (sends++ == 0) {
+                CO_TRY(batch, build_batch(records, sequencer_.stamp(name)));
             }
-            ++sends;
             result = co_await try_once(topic, partition, batch, until);
         }
-        if (result) {
-            Lane& own = lane(topic, partition);
-            const auto count = static_cast<int32_t>(records.size());
-            if (batch_id == id_) own.next_sequence = sequence_after(own.next_sequence, count);
-            co_return result;
-        }
-        if (is_first_attempt && is_record_error(result.error().code)) co_return result;
+        const ErrorCode code = result ? ErrorCode::none : result.error().code;
+        sequencer_.on_result(name, code, static_cast<int32_t>(records.size()));
+        if (result || (sends == 1 && is_record_error(code))) co_return result;
         const bool late =
             sends > options_.max_retries || runtime.now() + options_.retry_backoff >= deadline;
-        if (!is_retriable(result.error().code) || late) {
-            start_over();
+        if (!is_retriable(code) || late) {
+            sequencer_.restart(name);
+            // Only its coordinator raises the epoch of a transactional id.
+            if (options_.transactional_id) sequencer_ = {};
             co_return result;
         }
         if (options_.observer != nullptr) {

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes batches of records, idempotently: a batch keeps its sequence over every retry, so however
-// often a connection breaks it is stored once. One batch per partition is in flight at a time
-// (callers of different partitions run side by side).
-//
-// Invariant: sequences of a partition are consecutive over the batches that were given up on too;
-// after giving one up the producer takes a new id, because nobody knows whether the lost batch was
-// stored. A batch that the broker rejects for its content uses up no sequence numbers.
+// Writes batches of records over a Client's connections. A Sequencer makes that idempotent. One batch
+// per partition is in flight at a time (callers of different partitions run side by side).
 #pragma once
 
 #include <map>
@@ -16,7 +11,7 @@
 #include "client/client.h"
 #include "client/key_partition.h"
 #include "client/record_types.h"
-#include "client/retry.h"
+#include "client/sequencer.h"
 #include "records/records.h"
 
 namespace ottla::client {
@@ -71,14 +66,13 @@ private:
     struct Lane {
         explicit Lane(Runtime& runtime) : one_at_a_time(runtime, 1) {}
         Budget one_at_a_time;
-        int32_t next_sequence = 0;
         bool is_in_transaction = false;
     };
     /// To the transaction coordinator, or to any broker without a transactional id.
     Task<Result<Connection*>> coordinator(Instant deadline);
-    Task<Status> ensure_id(Instant deadline);
+    Task<Status> ensure_id(std::string topic, Instant deadline);
     Task<Status> add_to_transaction(std::string topic, int32_t partition, Instant deadline);
-    Result<Buffer> build_batch(const std::vector<RecordToSend>& records, int32_t sequence);
+    Result<Buffer> build_batch(const std::vector<RecordToSend>& records, Sequencer::Stamp stamp);
     Lane& lane(const std::string& topic, int32_t partition);
     Task<Result<Offset>> append_in_lane(std::string topic,
                                         int32_t partition,
@@ -88,16 +82,13 @@ private:
                                   int32_t partition,
                                   Buffer batch,
                                   Instant deadline);
-    void start_over();
 
     Client& client_;
     ProducerOptions options_;
     Codecs codecs_;
-    ProducerId id_ = kNoProducer;
-    ProducerEpoch epoch_ = kNoProducerEpoch;
+    Sequencer sequencer_;
     Budget asking_for_id_;
     std::map<std::pair<std::string, int32_t>, Lane> lanes_;
 };
-
 
 }  // namespace ottla::client

@@ -9,6 +9,7 @@
 
 #include "base/background.h"
 #include "contracts/schema_registry.h"
+#include "features/rest/delivery.h"
 #include "features/rest/embedded.h"
 #include "features/rest/leaders.h"
 #include "features/rest/producer_pool.h"

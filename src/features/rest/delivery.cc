@@ -3,35 +3,29 @@
 
 #include <deque>
 
-#include "client/retry.h"
+#include "base/uuid.h"
 #include "ottla/check.h"
 #include "records/records.h"
 
 namespace ottla::rest {
 namespace {
 
-/// The log has lost the producer's last batches, as after an unclean election.
-bool is_sequence_lost(ErrorCode code) {
-    return code == ErrorCode::out_of_order_sequence_number ||
-           code == ErrorCode::unknown_producer_id;
-}
-
 bool was_not_stored(ErrorCode code) {
     return code == ErrorCode::broker_not_available || code == ErrorCode::leader_not_available ||
            code == ErrorCode::unknown_topic_or_partition || code == ErrorCode::not_enough_replicas;
 }
 
-Buffer with_sequence(const Buffer& bytes, ProducerId id, Producer::Position position) {
-    if (id == kNoProducer) return bytes;
+Buffer stamped(const Buffer& bytes, client::Sequencer::Stamp stamp) {
+    if (stamp.id == kNoProducer) return bytes;
     const BatchView batch(bytes.span());
     GrowingBuffer copy(bytes.size());
     copy.append(bytes.span());
     write_batch_header({copy.data(), copy.size()}, {.last_offset_delta = batch.last_offset_delta(),
                                                     .base_timestamp = batch.base_timestamp(),
                                                     .max_timestamp = batch.max_timestamp(),
-                                                    .producer_id = id,
-                                                    .producer_epoch = ProducerEpoch{position.epoch},
-                                                    .base_sequence = position.sequence,
+                                                    .producer_id = stamp.id,
+                                                    .producer_epoch = stamp.epoch,
+                                                    .base_sequence = stamp.sequence,
                                                     .record_count = batch.record_count()});
     return copy.take();
 }
@@ -59,46 +53,47 @@ void prepend_part(std::deque<EncodedBatch>& batches,
 bool is_transient(ErrorCode code) {
     // A log that is corrupt stays so, and the proxy's own batches have correct checksums.
     return (client::is_retriable(code) && code != ErrorCode::corrupt_message) ||
-           is_sequence_lost(code);
+           client::is_sequence_lost(code);
 }
 
-Delivery::Delivery(Producer& producer, Uuid topic, EncodedBatches batches, size_t record_count)
-    : producer_(producer), topic_(topic), batches_(std::move(batches)), outcomes_(record_count) {}
+Delivery::Delivery(client::Sequencer& sequencer,
+                   Uuid topic,
+                   EncodedBatches batches,
+                   size_t record_count)
+    : sequencer_(sequencer),
+      topic_(to_string(topic)),
+      batches_(std::move(batches)),
+      outcomes_(record_count) {}
 
 std::map<int32_t, Buffer> Delivery::next_round() {
-    if (producer_.next_epoch == INT16_MAX) give_up();
-    const Producer::Position start{producer_.next_epoch};
+    if (sequencer_.epochs_left() == 0) give_up();
     std::map<int32_t, Buffer> round;
     for (const auto& [partition, batches] : batches_) {
         CHECK(!batches.empty(), "a finished partition is removed");
-        const auto [entry, is_new] = producer_.positions.try_emplace({topic_, partition}, start);
-        if (is_new) producer_.next_epoch = static_cast<int16_t>(start.epoch + 1);
-        round[partition] = with_sequence(batches.front().bytes, producer_.id, entry->second);
+        round[partition] =
+            stamped(batches.front().bytes, sequencer_.stamp({topic_, PartitionIndex{partition}}));
     }
     return round;
 }
 
 bool Delivery::on_response(const Response& response) {
     const int32_t partition = response.index;
-    const std::pair key(topic_, partition);
-    CHECK(batches_.contains(partition) && producer_.positions.contains(key), "a batch was sent");
+    CHECK(batches_.contains(partition), "a batch was sent");
     std::deque<EncodedBatch>& batches = batches_.at(partition);
+    const std::vector<size_t>& records = batches.front().records;
     const Error error{ErrorCode{response.error_code}, response.error_message.value_or("")};
-    if (producer_.id == kNoProducer ? was_not_stored(error.code) : is_transient(error.code)) {
-        if (is_sequence_lost(error.code)) producer_.positions.erase(key);
-        in_doubt_[partition] = error;
+    sequencer_.on_result({topic_, PartitionIndex{partition}}, error.code,
+                         static_cast<int32_t>(records.size()));
+    if (sequencer_.id() == kNoProducer ? was_not_stored(error.code) : is_transient(error.code)) {
+        last_errors_[partition] = error;
         return false;
     }
-    const bool was_in_doubt = in_doubt_.erase(partition) != 0;
+    last_errors_.erase(partition);
     if (error.code == ErrorCode::none) {
-        const std::vector<size_t>& records = batches.front().records;
         int64_t offset = response.base_offset;
         for (const size_t record : records) outcomes_[record] = {partition, offset++};
-        int32_t& sequence = producer_.positions.at(key).sequence;
-        sequence = sequence_after(sequence, static_cast<int32_t>(records.size()));
         batches.pop_front();
     } else if (client::is_record_error(error.code)) {
-        if (was_in_doubt) producer_.positions.erase(key);
         drop_rejected(response, error);
     } else {
         abandon(partition, error);
@@ -133,7 +128,7 @@ void Delivery::drop_rejected(const Response& response, const Error& error) {
 }
 
 void Delivery::abandon(int32_t partition, const Error& error) {
-    producer_.positions.erase({topic_, partition});
+    sequencer_.restart({topic_, PartitionIndex{partition}});
     for (const EncodedBatch& batch : std::exchange(batches_.at(partition), {})) {
         for (const size_t record : batch.records) outcomes_[record].error = error;
     }
@@ -142,7 +137,7 @@ void Delivery::abandon(int32_t partition, const Error& error) {
 void Delivery::give_up() {
     const Error unsent{ErrorCode::request_timed_out, "the record was not sent"};
     for (const auto& [partition, batches] : batches_)
-        abandon(partition, in_doubt_.contains(partition) ? in_doubt_.at(partition) : unsent);
+        abandon(partition, last_errors_.contains(partition) ? last_errors_.at(partition) : unsent);
     batches_.clear();
 }
 

@@ -1,36 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Delivery: decides what is sent next of one HTTP request's batches, as an idempotent producer. It works in rounds, each of
-// which has the first batch of every unfinished partition.
+// Delivery: decides what is sent next of one HTTP request's batches, and keeps the outcome of each record. It works in
+// rounds, each of which has the first batch of every unfinished partition.
 //
-// Invariants: a batch is sent again with the same epoch and sequence, so it is stored once. Other records get that epoch
-// and sequence only if the batch was certainly not stored. No record passes one that may still be stored.
+// Invariants: no record passes one that may still be stored. If the Sequencer has no id, a batch is sent again only if it
+// was certainly not stored.
 // pure
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <utility>
+#include <string>
 #include <vector>
 
+#include "client/sequencer.h"
 #include "features/rest/embedded.h"
 #include "protocol/produce.h"
 
 namespace ottla::rest {
-
-/// One request at a time uses it. Each partition checks the epoch on its own, so a partition whose sequence is unknown
-/// begins again in a new epoch (KIP-360), which also fences its late batches.
-struct Producer {
-    struct Position {
-        int16_t epoch = 0;
-        int32_t sequence = 0;
-    };
-
-    /// Without one, a batch is only sent again if it was certainly not stored.
-    ProducerId id = kNoProducer;
-    int16_t next_epoch = 0;
-    /// By topic id and partition.
-    std::map<std::pair<Uuid, int32_t>, Position> positions{};
-};
 
 /// Whether the same request may succeed later.
 bool is_transient(ErrorCode code);
@@ -45,7 +31,7 @@ public:
         Error error{};
     };
 
-    Delivery(Producer& producer, Uuid topic, EncodedBatches batches, size_t record_count);
+    Delivery(client::Sequencer& sequencer, Uuid topic, EncodedBatches batches, size_t record_count);
 
     /// The batches to send, by partition. Empty at the end.
     std::map<int32_t, Buffer> next_round();
@@ -63,12 +49,13 @@ private:
     void drop_rejected(const Response& response, const Error& error);
     void abandon(int32_t partition, const Error& error);
 
-    Producer& producer_;
-    const Uuid topic_;
+    client::Sequencer& sequencer_;
+    /// The topic's id, because a topic that is created again under its name has new sequences.
+    const std::string topic_;
     /// No partition is empty.
     EncodedBatches batches_;
-    /// The partitions whose first batch has failed in a way that leaves open whether it is stored.
-    std::map<int32_t, Error> in_doubt_;
+    /// Of the partitions whose first batch is to be sent again.
+    std::map<int32_t, Error> last_errors_;
     std::vector<Outcome> outcomes_;
 };
 

@@ -81,7 +81,7 @@ public:
 
     Task<ApiResult<void>> encode();
     /// Returns the body of the response.
-    Task<std::string> deliver(Producer& producer);
+    Task<std::string> deliver(client::Sequencer& producer);
 
 private:
     using Batches = std::map<int32_t, Buffer>;
@@ -183,7 +183,7 @@ Task<> Production::send_round(Batches round) {
     (void)co_await when_all(call_.runtime(), std::move(sends));
 }
 
-Task<std::string> Production::deliver(Producer& producer) {
+Task<std::string> Production::deliver(client::Sequencer& producer) {
     const bool is_long = call_.request.body.size() > kMaxInlineBytes;
     Delivery delivery(producer, call_.topic->id, std::move(batches_), record_count_);
     auto take_responses = [&] {
@@ -247,7 +247,7 @@ BodyTask produce_records(Call& call) {
     const ApiResult<void> encoded = co_await production.encode();
     call.shared.produced_bytes.give_back(bytes);
     CO_TRY_STATUS(encoded);
-    Producer producer = co_await call.shared.producers.take(call.user);
+    client::Sequencer producer = co_await call.shared.producers.take(call.user);
     std::string response = co_await production.deliver(producer);
     call.shared.producers.release(std::move(producer));
     co_return response;

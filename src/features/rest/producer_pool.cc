@@ -11,12 +11,12 @@ namespace {
 constexpr Duration kProducerIdTimeout = std::chrono::seconds(3);
 constexpr size_t kMaxIdleProducers = 1024;
 constexpr size_t kMaxIdlePositions = 128;
-/// The rest is for the retries of one more request.
-constexpr int16_t kMaxIdleEpoch = 30'000;
+/// For the retries of one more request.
+constexpr int32_t kMinEpochsLeft = 2000;
 
 }  // namespace
 
-Task<Producer> ProducerPool::take(broker::ConsoleCall user) {
+Task<client::Sequencer> ProducerPool::take(broker::ConsoleCall user) {
     const Runtime& runtime = frontend_.runtime();
     ++waiting_;
     while (idle_.empty() && !background_.is_stopped()) {
@@ -25,8 +25,8 @@ Task<Producer> ProducerPool::take(broker::ConsoleCall user) {
         (void)co_await background_.wait(refilled_, *refill_deadline_);
     }
     --waiting_;
-    if (idle_.empty()) co_return Producer();
-    Producer producer = std::move(idle_.back());
+    if (idle_.empty()) co_return client::Sequencer();
+    client::Sequencer producer = std::move(idle_.back());
     idle_.pop_back();
     co_return producer;
 }
@@ -39,7 +39,7 @@ Task<> ProducerPool::refill(broker::ConsoleCall user) {
         const auto response =
             co_await leaders_.send(frontend_.services().node.id, user, std::move(request));
         if (response && response->error_code == 0) {
-            idle_.push_back({ProducerId{response->producer_id}});
+            idle_.emplace_back(ProducerId{response->producer_id}, ProducerEpoch{0});
         } else {
             (void)co_await background_.sleep_for(kProducerIdTimeout / 10);
         }
@@ -48,11 +48,11 @@ Task<> ProducerPool::refill(broker::ConsoleCall user) {
     refilled_.notify_all();
 }
 
-void ProducerPool::release(Producer producer) {
-    if (producer.id == kNoProducer || producer.next_epoch > kMaxIdleEpoch ||
+void ProducerPool::release(client::Sequencer producer) {
+    producer.trim(kMaxIdlePositions);
+    if (producer.id() == kNoProducer || producer.epochs_left() < kMinEpochsLeft ||
         idle_.size() >= kMaxIdleProducers)
         return;
-    if (producer.positions.size() > kMaxIdlePositions) producer.positions.clear();
     idle_.push_back(std::move(producer));
 }
 

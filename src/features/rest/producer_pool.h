@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/background.h"
-#include "features/rest/delivery.h"
+#include "client/sequencer.h"
 #include "features/rest/leaders.h"
 
 namespace ottla::rest {
@@ -22,8 +22,8 @@ public:
           refilled_(frontend.runtime()) {}
 
     /// The producer has no id if none is available in time. `user` may write to a topic.
-    Task<Producer> take(broker::ConsoleCall user);
-    void release(Producer producer);
+    Task<client::Sequencer> take(broker::ConsoleCall user);
+    void release(client::Sequencer producer);
 
 private:
     Task<> refill(broker::ConsoleCall user);
@@ -31,7 +31,7 @@ private:
     server::Frontend& frontend_;
     Leaders& leaders_;
     Background& background_;
-    std::vector<Producer> idle_;
+    std::vector<client::Sequencer> idle_;
     size_t waiting_ = 0;
     /// Set while `refill` runs: until when it is worth waiting for.
     std::optional<Instant> refill_deadline_;

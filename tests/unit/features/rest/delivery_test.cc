@@ -54,7 +54,7 @@ struct ModelPartition {
     std::vector<int> log;
 };
 
-Delivery delivery_of(Producer& producer, int first, int count) {
+Delivery delivery_of(client::Sequencer& producer, int first, int count) {
     std::vector<Json> records;
     for (int value = first; value < first + count; ++value)
         records.push_back(web::parse_body(fmt::format(R"({{"value":{}}})", value)).value());
@@ -85,7 +85,7 @@ bool deliver_with_faults(Delivery& delivery,
 
 TEST(RestDelivery, GoodRecordsAreStoredOnceAndInOrderAtTheirReportedOffsets) {
     sim::Random random(1);
-    Producer producer{ProducerId{1}};
+    client::Sequencer producer(ProducerId{1}, ProducerEpoch{0});
     ModelPartition partition;
     Buffer late;
     for (int value = 1; value < 10'000;) {
@@ -108,7 +108,7 @@ TEST(RestDelivery, GoodRecordsAreStoredOnceAndInOrderAtTheirReportedOffsets) {
 }
 
 TEST(RestDelivery, WithoutAnIdNothingIsSentAgainThatMayBeStored) {
-    Producer producer;
+    client::Sequencer producer;
     Delivery delivery = delivery_of(producer, 1, 1);
     for (const ErrorCode code : {ErrorCode::leader_not_available, ErrorCode::network_exception}) {
         ASSERT_EQ(delivery.next_round().size(), 1U);
@@ -119,7 +119,7 @@ TEST(RestDelivery, WithoutAnIdNothingIsSentAgainThatMayBeStored) {
 }
 
 TEST(RestDelivery, ALogThatLostBatchesGetsANewEpoch) {
-    Producer producer{ProducerId{1}};
+    client::Sequencer producer(ProducerId{1}, ProducerEpoch{0});
     for (const int value : {1, 2}) {
         ModelPartition emptied;
         Delivery delivery = delivery_of(producer, value, 1);
