@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Produce and Fetch requests for one topic that our producers and consumers send, whether over a connection or
-// as the user of an HTTP request. Fetches with a session are in shard/replica_session.h.
+// The Produce and Fetch requests that our producers, consumers and mirrors send, whether over a connection or as the
+// user of an HTTP request. shard/replica_session.h adds the partitions of a fetch session.
 // pure
 #pragma once
 
@@ -56,14 +56,20 @@ struct FetchOptions {
 
 using FetchPartitions = std::vector<protocol::FetchRequest::FetchPartition>;
 
-inline protocol::FetchRequest fetch_request(TopicRef topic,
-                                            FetchPartitions partitions,
-                                            const FetchOptions& options) {
+/// Without topics, for a caller that has several or a session.
+inline protocol::FetchRequest fetch_request(const FetchOptions& options) {
     protocol::FetchRequest request;
     request.max_wait_ms = static_cast<int32_t>(options.max_wait / std::chrono::milliseconds(1));
     request.min_bytes = options.min_bytes;
     request.max_bytes = options.max_bytes;
     request.isolation_level = std::to_underlying(options.isolation);
+    return request;
+}
+
+inline protocol::FetchRequest fetch_request(TopicRef topic,
+                                            FetchPartitions partitions,
+                                            const FetchOptions& options) {
+    protocol::FetchRequest request = fetch_request(options);
     request.topics.push_back({std::move(topic.name), topic.id, std::move(partitions)});
     return request;
 }

@@ -8,6 +8,7 @@
 
 #include "base/loopback.h"
 #include "base/printable.h"
+#include "client/topic_requests.h"
 #include "config/node_facts.h"
 #include "controller/topic_names.h"
 #include "features/mirroring/commands/wanted_definition.h"
@@ -119,18 +120,19 @@ Status SourceCheck::check_other_cluster() const {
 /// It tries every advertised address. The offset is out of range, which is checked after the permission.
 Task<Status> SourceCheck::check_fetches() {
     constexpr int16_t kLastWithNames = 12;
-    std::map<BrokerId, protocol::FetchRequest> requests;
+    std::map<BrokerId, std::vector<protocol::FetchRequest::FetchTopic>> topics;
     for (const auto& [name, topic] : cluster_.topics) {
         const Result<SourceLeader> leader = cluster_.leader_of({name, PartitionIndex{0}});
         if (leader &&
             is_selected(mirror_, destination_.services().metadata.settings(), name, topic))
-            requests[leader->id].topics.push_back(
+            topics[leader->id].push_back(
                 {name, {}, {{.fetch_offset = INT64_MAX / 2, .partition_max_bytes = 1}}});
     }
     std::set<std::string> forbidden;
     for (const auto& [id, endpoint] : cluster_.brokers) {
-        const auto response =
-            co_await source_.call(endpoint, std::move(requests[id]), kLastWithNames);
+        protocol::FetchRequest request = client::fetch_request({});
+        request.topics = std::move(topics[id]);
+        const auto response = co_await source_.call(endpoint, std::move(request), kLastWithNames);
         if (!response)
             co_return rejected(fmt::format(
                 "cannot fetch from the source's broker {} at its advertised address {}: {}",

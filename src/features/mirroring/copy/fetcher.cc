@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/time_slice.h"
-#include "client/record_types.h"
+#include "client/topic_requests.h"
 #include "shard/metadata_view.h"
 #include "storage/directory/log_store.h"
 #include "storage/disk/journal_admission.h"
@@ -151,15 +151,11 @@ Task<Status> Fetcher::fetch_until_idle() {
 }
 
 protocol::FetchRequest Fetcher::next_request() {
-    protocol::FetchRequest request;
-    request.max_wait_ms = static_cast<int32_t>(max_wait_ / 1ms);
-    request.min_bytes = 1;
-    request.isolation_level = static_cast<int8_t>(client::Isolation::read_committed);
     response_bytes_ = std::min(response_bytes_, limits_.max_response_bytes());
     if (mirror_.max_bytes_per_second > 0)
         response_bytes_ = std::min(response_bytes_, mirror_.max_bytes_per_second / 4);
     response_bytes_ = std::clamp<int64_t>(response_bytes_, kMinResponseBytes, kMaxResponseBytes);
-    request.max_bytes = static_cast<int32_t>(response_bytes_);
+    auto request = client::fetch_request({client::Isolation::read_committed, max_wait_, 1, static_cast<int32_t>(response_bytes_)});
     session_.fill_request(request, kMaxResponseBytes);
     // A source without sessions serves the partitions in the order of each request.
     rotate_by(request.topics, runtime_.random());
