@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/backoff.h"
 #include "ottla/settings.h"
 #include "protocol/find_coordinator.h"
 
@@ -13,7 +14,6 @@ namespace ottla::client {
 
 namespace {
 
-constexpr Duration kBetweenAsks = std::chrono::milliseconds(100);
 /// For an address that is not the last one to try.
 constexpr Duration kConnectPatience = std::chrono::seconds(3);
 
@@ -158,13 +158,13 @@ Task<Result<std::vector<BrokerId>>> Client::brokers(Instant deadline) {
 }
 
 Task<Result<Coordinator>> Client::coordinator(Coordinated what, std::string key, Instant deadline) {
-    while (true) {
+    for (Backoff backoff(runtime(), kDefaultBackoff);;) {
         auto found = co_await find_coordinator(what, key, deadline);
         const bool is_coming =
             !found && (found.error().code == ErrorCode::coordinator_not_available ||
                        found.error().code == ErrorCode::coordinator_load_in_progress);
-        if (!is_coming || runtime().now() + kBetweenAsks >= deadline) co_return found;
-        (void)co_await runtime().sleep_for(kBetweenAsks);
+        if (!is_coming || !backoff.has_time(deadline)) co_return found;
+        (void)co_await backoff.sleep();
     }
 }
 

@@ -19,7 +19,6 @@ namespace {
 
 constexpr int32_t kMaxFetchBytes = 50 * 1024 * 1024;
 constexpr Duration kAnswerSlack = std::chrono::seconds(30);
-constexpr Duration kBackoff = std::chrono::milliseconds(100);
 /// How soon a partition is read that the topic has got.
 constexpr Duration kBetweenLooks = std::chrono::seconds(30);
 /// From this version on Fetch knows topics only by id.
@@ -119,9 +118,10 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll(Duration wait) {
     if (trouble_) {
         client_.forget(topic_);
         // A broker that is gone refuses at once: nobody gains by asking it a thousand times a second.
-        if (records.empty()) {
-            (void)co_await runtime.sleep_until(std::min(until, runtime.now() + kBackoff));
-        }
+        if (records.empty())
+            (void)co_await runtime.sleep_until(std::min(until, runtime.now() + backoff_.next()));
+    } else {
+        backoff_.reset();
     }
     co_return records;
 }

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "client/client.h"
 #include "client/record_types.h"
 #include "protocol/fetch.h"
@@ -104,6 +105,7 @@ private:
     Status take_batch(int32_t partition, const BatchView& batch, std::vector<ConsumedRecord>& out);
 
     Client& client_;
+    Backoff backoff_{client_.runtime(), kDefaultBackoff};
     std::string topic_;
     int32_t partition_bytes_;
     Isolation isolation_ = Isolation::read_uncommitted;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "client/classic_protocol.h"
 #include "client/groups.h"
 #include "protocol/heartbeat.h"
@@ -19,7 +20,6 @@ constexpr Duration kRebalance = std::chrono::minutes(5);
 constexpr Duration kAnswerLimit = std::chrono::seconds(30);
 constexpr Duration kLeaveLimit = std::chrono::seconds(2);
 constexpr Duration kBetweenLooks = std::chrono::seconds(30);
-constexpr Duration kBetweenJoins = std::chrono::milliseconds(100);
 
 int32_t in_ms(Duration span) {
     return static_cast<int32_t>(
@@ -76,7 +76,7 @@ Task<Result<bool>> GroupMember::heartbeat() {
 }
 
 Task<Status> GroupMember::join() {
-    while (true) {
+    for (Backoff backoff(client_.runtime(), kDefaultBackoff);;) {
         CO_TRY(auto joined, co_await ask_to_join());
         auto code = static_cast<ErrorCode>(joined.error_code);
         if (code == ErrorCode::member_id_required && id_.empty()) {
@@ -94,7 +94,7 @@ Task<Status> GroupMember::join() {
             co_return group_error(group_, code);
         }
         drop_out(next);
-        (void)co_await client_.runtime().sleep_for(kBetweenJoins);
+        (void)co_await backoff.sleep();
     }
     is_member_ = true;
     next_heartbeat_ =

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "client/offsets.h"
 #include "protocol/list_offsets.h"
 
@@ -15,7 +16,6 @@ namespace {
 
 /// For leaders that are changing, or still opening their logs.
 constexpr Duration kLeaderRetryTime = std::chrono::seconds(2);
-constexpr Duration kLeaderRetryInterval = std::chrono::milliseconds(200);
 
 using OffsetRequests = std::map<Endpoint, protocol::ListOffsetsRequest>;
 
@@ -96,7 +96,7 @@ Task<Result<LogRanges>> request_log_ranges(Client& client,
     const Instant last_attempt =
         runtime.now() + std::min(kLeaderRetryTime, (deadline - runtime.now()) / 2);
     LogRanges ranges;
-    while (!partitions.empty()) {
+    for (Backoff backoff(runtime, kDefaultBackoff); !partitions.empty();) {
         CO_TRY(OffsetRequests requests,
                co_await plan_offset_requests(client, partitions, deadline, ranges));
         if (requests.empty()) break;
@@ -109,7 +109,7 @@ Task<Result<LogRanges>> request_log_ranges(Client& client,
             return !ranges.contains(one) || ranges[one];
         });
         if (partitions.empty() || runtime.now() >= last_attempt) break;
-        CO_TRY_STATUS(co_await runtime.sleep_for(kLeaderRetryInterval));
+        CO_TRY_STATUS(co_await backoff.sleep());
     }
     co_return ranges;
 }

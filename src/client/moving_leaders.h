@@ -3,9 +3,9 @@
 // Other errors, such as an offline partition or an unreachable cluster, are returned at once.
 #pragma once
 
-#include <chrono>
 #include <type_traits>
 
+#include "base/backoff.h"
 #include "client/client.h"
 
 namespace ottla::client {
@@ -15,8 +15,8 @@ template <class Attempt>
 std::invoke_result_t<Attempt&> retry_while_moving(Client& client,
                                                   Instant deadline,
                                                   Attempt& attempt) {
-    constexpr Duration kBackoff = std::chrono::milliseconds(100);
-    while (true) {
+    Backoff backoff(client.runtime(), kDefaultBackoff);
+    for (Duration pause{};;) {
         auto result = co_await attempt();
         const ErrorCode code = result ? ErrorCode::none : result.error().code;
         const bool is_moving = code == ErrorCode::not_leader_or_follower ||
@@ -26,10 +26,11 @@ std::invoke_result_t<Attempt&> retry_while_moving(Client& client,
                                      code == ErrorCode::connection_reset ||
                                      code == ErrorCode::end_of_stream;
         if (!is_moving && !is_disconnected) co_return result;
-        if (is_disconnected && !client.take_reconnect_time(kBackoff)) co_return result;
+        if (is_disconnected && !client.take_reconnect_time(pause)) co_return result;
         // The last attempt needs time too, or a timeout would hide the cause.
-        if (client.runtime().now() + 2 * kBackoff >= deadline) co_return result;
-        (void)co_await client.runtime().sleep_for(kBackoff);
+        if (!backoff.has_time(deadline + -kDefaultBackoff.max)) co_return result;
+        pause = backoff.next();
+        (void)co_await client.runtime().sleep_for(pause);
         if (is_disconnected) {
             const auto brokers = co_await client.brokers(deadline);
             if (!brokers) co_return result;

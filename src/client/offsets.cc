@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "client/retry.h"
 #include "protocol/list_offsets.h"
 
@@ -13,8 +14,6 @@ namespace {
 using protocol::ListOffsetsRequest;
 using protocol::ListOffsetsResponse;
 using Found = std::map<TopicPartition, Offset>;
-
-constexpr Duration kBetweenAsks = std::chrono::milliseconds(100);
 
 /// One request for each leader.
 Task<Result<std::map<BrokerId, ListOffsetsRequest>>> requests_for(
@@ -99,15 +98,14 @@ Task<Result<Found>> offsets_at(Client& client,
                                int64_t timestamp,
                                Instant deadline,
                                Isolation isolation) {
-    Runtime& runtime = client.runtime();
-    while (true) {
+    for (Backoff backoff(client.runtime(), kDefaultBackoff);;) {
         auto found = co_await ask_once(client, partitions, timestamp, deadline, isolation);
         if (found) co_return found;
         const ErrorCode code = found.error().code;
         const bool is_moving = is_retriable(code) && code != ErrorCode::unknown_topic_or_partition;
-        if (!is_moving || runtime.now() + kBetweenAsks >= deadline) co_return found;
+        if (!is_moving || !backoff.has_time(deadline)) co_return found;
         for (const TopicPartition& partition : partitions) client.forget(partition.topic);
-        (void)co_await runtime.sleep_for(kBetweenAsks);
+        (void)co_await backoff.sleep();
     }
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "base/backoff.h"
 #include "client/coordinator_leaders.h"
 #include "client/moving_leaders.h"
 #include "protocol/init_producer_id.h"
@@ -14,8 +15,6 @@ namespace ottla::client {
 namespace {
 
 using protocol::DescribeProducersRequest;
-
-constexpr Duration kRetryPause = std::chrono::milliseconds(50);
 
 Status check(std::string_view subject, int16_t wire) {
     const auto code = static_cast<ErrorCode>(wire);
@@ -206,15 +205,14 @@ Task<Status> Transactions::fence(DescribedTransaction transaction, Instant deadl
     protocol::InitProducerIdRequest request;
     request.transactional_id = id;
     request.transaction_timeout_ms = transaction.transaction_timeout_ms;
-    while (true) {
+    for (Backoff backoff(client_.runtime(), kFailoverBackoff);;) {
         CO_TRY(const Coordinator coordinator,
                co_await client_.coordinator(Coordinated::transaction, id, deadline));
         CO_TRY(const auto answer, co_await coordinator.connection->call(request, deadline));
         const bool is_aborting = answer.error_code == wire_code(ErrorCode::concurrent_transactions);
-        if (!is_aborting || client_.runtime().now() + kRetryPause >= deadline) {
+        if (!is_aborting || !backoff.has_time(deadline))
             co_return check("transactional id " + id, answer.error_code);
-        }
-        (void)co_await client_.runtime().sleep_for(kRetryPause);
+        (void)co_await backoff.sleep();
     }
 }
 

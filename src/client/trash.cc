@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/backoff.h"
 #include "client/transactions.h"
 #include "ottla/sync.h"
 #include "protocol/delete_topics.h"
@@ -124,12 +125,12 @@ Task<Result<TrashSurvey>> survey_trash(Client& client, Uuid held, Instant deadli
     Runtime& runtime = client.runtime();
     const Instant last_attempt = runtime.now() + (deadline - runtime.now()) / 2;
     const protocol::DescribeLogDirsRequest wanted{.ottla_hold_id = held};
-    while (true) {
+    for (Backoff backoff(runtime, kDefaultBackoff);;) {
         CO_TRY(TrashSurvey survey, co_await survey_once(client, wanted, deadline));
         const bool is_busy =
             std::ranges::any_of(survey.topics, [](const auto& one) { return one.second.is_busy; });
         if (!is_busy || runtime.now() >= last_attempt) co_return survey;
-        CO_TRY_STATUS(co_await runtime.sleep_for(std::chrono::milliseconds(100)));
+        CO_TRY_STATUS(co_await backoff.sleep());
     }
 }
 

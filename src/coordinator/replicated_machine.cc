@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/time_slice.h"
 #include "coordinator/state_records.h"
 #include "coordinator/worker_steps.h"
@@ -13,8 +14,6 @@ namespace {
 
 /// Of the log, replayed in one step.
 constexpr size_t kPieceBytes = 256UZ * 1024;
-/// How long a load waits before it asks a log again that could not be read.
-constexpr Duration kReadAgain = std::chrono::seconds(1);
 
 Error not_coordinator() {
     return {ErrorCode::not_coordinator, "this broker is not the coordinator for the partition"};
@@ -295,7 +294,7 @@ Task<> ReplicatedMachine::run() {
 
 Task<Status> ReplicatedMachine::load() {
     Offset next = log_.log_start();
-    while (phase_ == Phase::loading) {
+    for (Backoff backoff(runtime_, kBackgroundBackoff); phase_ == Phase::loading;) {
         const Offset end = log_.log_end();
         if (next >= end) co_return Status();
         auto reading = load_piece(next);
@@ -304,9 +303,7 @@ Task<Status> ReplicatedMachine::load() {
         if (!read) {
             log(LogLevel::warning, fmt::format("failed to read at offset {}, retrying: {}",
                                                next.value(), read.error().detail));
-            auto pause = runtime_.sleep_for(kReadAgain);
-            auto resigned = resigned_.wait();
-            (void)co_await when_any(pause, resigned);
+            co_await backoff.sleep_unless(resigned_);
             continue;
         }
         if (*read == next) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http/server.h"
 
+#include "base/backoff.h"
 #include "base/send_progress.h"
 
 namespace ottla::http {
 
 namespace {
 
-constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr size_t kWriteBytes = 256UZ * 1024;
 constexpr size_t kSmallBodyBytes = 16UZ * 1024;
 /// What a request that waits for memory is assumed to hold: its first read.
@@ -69,7 +69,7 @@ Task<> Server::close() {
 
 Task<> Server::accept_loop() {
     const Gate::Pass pass = inside_.enter();
-    while (pass && !is_closing_) {
+    for (Backoff backoff(ports_.runtime, kDefaultBackoff); pass && !is_closing_;) {
         auto accept = listener_->accept();
         Result<std::unique_ptr<Stream>> stream = co_await accept;
         if (stream && connections_.size() >= capacity() && capacity() < limits_.connections) {
@@ -78,7 +78,7 @@ Task<> Server::accept_loop() {
         }
         if (!stream) {
             if (stream.error().code == ErrorCode::cancelled) co_return;
-            (void)co_await ports_.runtime.sleep_for(kAcceptPause);
+            (void)co_await backoff.sleep();
         } else if (is_closing_ || !make_capacity()) {
             (*stream)->close();
         } else {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/ip_address.h"
 #include "ottla/check.h"
 #include "peers/common_version.h"
@@ -15,12 +16,9 @@
 namespace ottla::peers {
 namespace {
 
-using namespace std::chrono_literals;
 using controller::ControllerAsk;
 using protocol::ApiKey;
 
-/// Between two attempts, unless the leadership changes first.
-constexpr Duration kAskAgain = 50ms;
 constexpr int16_t kEnvelopeVersion = 0;
 constexpr int16_t kPrincipalVersion = 0;
 
@@ -113,7 +111,7 @@ ControllerChannel::ControllerChannel(
 Task<Result<Buffer>> ControllerChannel::ask(ControllerAsk ask, Instant deadline) {
     const Gate::Pass inside = inside_.enter();
     Error last{ErrorCode::not_controller, "the metadata quorum currently has no leader"};
-    while (!inside_.is_closed()) {
+    for (Backoff backoff(runtime_, kFailoverBackoff); !inside_.is_closed();) {
         const BrokerId controller = quorum_.active_controller();
         if (controller != kNoBroker) {
             auto trying = try_once(ask, controller, deadline);
@@ -123,14 +121,9 @@ Task<Result<Buffer>> ControllerChannel::ask(ControllerAsk ask, Instant deadline)
             last = attempt.answer.error();
         }
         if (runtime_.now() >= deadline) co_return std::unexpected(last);
-        co_await wait_for_news(deadline);
+        co_await backoff.sleep_unless(changed_, deadline);
     }
     co_return fail(ErrorCode::not_controller, "this node is stopping");
-}
-
-Task<> ControllerChannel::wait_for_news(Instant deadline) {
-    auto news = changed_.wait();
-    (void)co_await with_deadline(runtime_, news, std::min(deadline, runtime_.now() + kAskAgain));
 }
 
 /// One attempt, which goes on when whoever asked has gone.

@@ -73,7 +73,6 @@ private:
     static Task<Attempt> ask_as_itself(client::Connection& connection,
                                        controller::ControllerAsk ask,
                                        Instant deadline);
-    Task<> wait_for_news(Instant deadline);
 
     Runtime& runtime_;
     const BrokerId self_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/interval.h"
 #include "base/settings/network.h"
 #include "base/settings/requests.h"
@@ -19,7 +20,6 @@ namespace {
 using namespace std::chrono_literals;
 
 /// After an accept that failed for want of descriptors or memory.
-constexpr Duration kAcceptPause = 100ms;
 /// Connections of one listener and shard that are still in TLS or SASL.
 constexpr int64_t kMostUnauthenticated = 1024;
 /// None of them is closed for a newer one sooner: when thousands of clients reconnect at once, the rest waits.
@@ -141,7 +141,7 @@ Task<> ShardServer::accept_loop(Bound bound) {
     const bool limits_logins =
         !is_for_controllers_ && protection && (protection->has_tls() || protection->has_sasl());
     std::deque<uint64_t> unauthenticated;
-    while (pass && !stopping_ && is_open(bound)) {
+    for (Backoff backoff(runtime_, kDefaultBackoff); pass && !stopping_ && is_open(bound);) {
         auto accept = bound.listener->accept();
         Result<std::unique_ptr<Stream>> stream = co_await accept;
         if (stream && (*stream)->peer().host.empty()) {
@@ -160,7 +160,7 @@ Task<> ShardServer::accept_loop(Bound bound) {
             frontend_.services().log.write(
                 LogLevel::warning,
                 fmt::format("cannot accept a connection: {}", stream.error().detail));
-            (void)co_await runtime_.sleep_for(kAcceptPause);
+            (void)co_await backoff.sleep();
         }
     }
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "client/issuer.h"
 #include "config/node_facts.h"
 #include "ottla/log.h"
@@ -64,13 +65,13 @@ void TokenKeys::doubt() {
 Task<> TokenKeys::watch() {
     const Gate::Pass pass = inside_.enter();
     const Duration refresh = std::max(rules_.keys_refresh, kMinRefresh);
-    const Duration first_backoff = std::max(rules_.retry_backoff, kMinBackoff);
-    Duration backoff = first_backoff;
+    const Duration first = std::max(rules_.retry_backoff, kMinBackoff);
+    Backoff backoff(runtime_, {first, std::max(first, rules_.max_retry_backoff)});
     while (pass && !stopping_) {
         in_doubt_ = false;
         const Status fetched = co_await fetch();
         if (fetched) {
-            backoff = first_backoff;
+            backoff.reset();
             co_await rest(std::min(refresh, kBetweenFetches), false);
             co_await rest(refresh - kBetweenFetches, true);
         } else if (!stopping_) {
@@ -80,8 +81,7 @@ Task<> TokenKeys::watch() {
                                                       listener_, fetched.error().detail,
                                                       keys_ ? "still using the previous ones"
                                                             : "OAUTHBEARER logins wait"));
-            co_await rest(backoff, false);
-            backoff += std::clamp(rules_.max_retry_backoff - backoff, Duration(), backoff);
+            co_await backoff.sleep_unless(stops_);
         }
     }
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/settings/replication.h"
 #include "ottla/log.h"
 #include "shard/controller_client.h"
@@ -15,7 +16,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kAskAgain = 500ms;
 /// A changed throttle takes effect within this time.
 constexpr Duration kMaxThrottleWait = 1s;
 constexpr Duration kMaxThrottleCredit = 100ms;
@@ -90,7 +90,7 @@ Task<> RequestedMoves::assign_and_permit(TopicPartition name,
                                          PartitionKey key,
                                          std::string log_dir) {
     const Gate::Pass inside = background_.enter();
-    while (inside && !background_.is_closed()) {
+    for (Backoff backoff(runtime_, kBackgroundBackoff); inside && !background_.is_closed();) {
         if (store_.moves_to(name) != log_dir) co_return;
         auto assigning = controller_.assign_directories({{key, log_dir}});
         const Status assigned = co_await std::move(assigning);
@@ -103,7 +103,7 @@ Task<> RequestedMoves::assign_and_permit(TopicPartition name,
             fmt::format("the move of {}-{} to {} is waiting for the controller to record "
                         "the new directory: {}",
                         name.topic, name.partition.value(), log_dir, assigned.error().detail));
-        const Status slept = co_await runtime_.sleep_for(kAskAgain);
+        const Status slept = co_await backoff.sleep();
         if (!slept) co_return;
     }
 }

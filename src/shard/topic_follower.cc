@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "config/node_facts.h"
 #include "metadata/mirrors.h"
 #include "ottla/log.h"
@@ -16,7 +17,6 @@ namespace ottla::broker {
 
 namespace {
 
-constexpr Duration kPollBackoff = std::chrono::milliseconds(100);
 constexpr Duration kProgressTimeout = std::chrono::seconds(5);
 
 std::optional<Buffer> owned_field(OptionalBytes bytes) {
@@ -77,11 +77,12 @@ void TopicFollower::follow_leaders() {
 }
 
 Task<> TopicFollower::follow(Source source) {
-    while (!background_.is_stopped()) {
+    for (Backoff backoff(services_.ports.runtime, kDefaultBackoff); !background_.is_stopped();) {
         std::vector<PartitionIndex> partitions = std::move(current_sources()[source]);
         if (partitions.empty()) break;
         const Status polled = co_await poll(std::move(partitions));
-        if (!polled) (void)co_await background_.sleep_for(kPollBackoff);
+        if (polled) backoff.reset();
+        if (!polled) (void)co_await background_.sleep_for(backoff.next());
         co_await services_.ports.runtime.yield();
     }
     followed_.erase(source);

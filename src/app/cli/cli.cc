@@ -15,6 +15,7 @@
 #include "app/common/java_exception.h"
 #include "app/common/java_web_options.h"
 #include "app/common/mounted_secrets.h"
+#include "base/backoff.h"
 #include "base/printable.h"
 #include "io/backend.h"
 #include "ottla/settings.h"
@@ -169,16 +170,15 @@ Task<> find_active_controller(Ports ports, SessionOptions& options) {
 
 /// The command itself reports a broker that stays away, or that rejects the connection.
 Task<> wait_for_broker(client::Client& client, Duration wait) {
-    constexpr std::chrono::milliseconds kRetryInterval{100};
     Runtime& runtime = client.runtime();
     const Instant deadline = runtime.now() + wait;
-    while (runtime.now() < deadline) {
+    for (Backoff backoff(runtime, kDefaultBackoff); runtime.now() < deadline;) {
         const auto connection = co_await client.any(deadline);
         const ErrorCode code = connection ? ErrorCode::none : connection.error().code;
         const bool is_absent = code == ErrorCode::connection_refused ||
                                code == ErrorCode::not_found || code == ErrorCode::io_error;
         if (!is_absent) co_return;
-        (void)co_await runtime.sleep_for(kRetryInterval);
+        (void)co_await backoff.sleep();
     }
 }
 

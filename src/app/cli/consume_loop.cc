@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/cli/topics.h"
+#include "base/backoff.h"
 #include "base/numbers.h"
 #include "base/printable.h"
 #include "client/offsets.h"
@@ -185,7 +186,7 @@ bool ConsumeLoop::is_done() const {
 Task<Status> ConsumeLoop::read(Session session) {
     Runtime& runtime = session.client.runtime();
     last_progress_ = runtime.now();
-    while (true) {
+    for (Backoff backoff(runtime, kDefaultBackoff);;) {
         CO_TRY_STATUS(co_await find_ends(session));
         if (is_done()) break;
         if (member_ != nullptr) {
@@ -194,9 +195,10 @@ Task<Status> ConsumeLoop::read(Session session) {
                 co_return std::unexpected(changed.error());
             if (!changed) {
                 report_trouble(changed.error());
-                (void)co_await runtime.sleep_for(kPollTimeout);
+                (void)co_await backoff.sleep();
                 continue;
             }
+            backoff.reset();
             if (*changed) last_progress_ = runtime.now();
         }
         CO_TRY(const bool has_reader, co_await poll_topics());

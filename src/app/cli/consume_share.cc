@@ -4,13 +4,13 @@
 #include <fmt/format.h>
 
 #include "app/cli/consume_loop.h"
+#include "base/backoff.h"
 #include "client/retry.h"
 
 namespace ottla::app {
 namespace {
 
 constexpr Duration kSharePollTimeout = std::chrono::milliseconds(500);
-constexpr Duration kShareBackoff = std::chrono::milliseconds(200);
 /// A new member gets its partitions with the next assignment, which does not count as idle time.
 constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
 constexpr int64_t kRecordsPerPoll = 500;
@@ -31,7 +31,7 @@ Task<Status> ConsumeLoop::read_shared(Session session, client::ShareConsumer& co
     Runtime& runtime = session.client.runtime();
     const Instant assigned_by = runtime.now() + kAssignmentTimeout;
     last_progress_ = runtime.now();
-    while (!is_done()) {
+    for (Backoff backoff(runtime, kDefaultBackoff); !is_done();) {
         const bool is_joining = !consumer.is_assigned() && runtime.now() < assigned_by;
         const int64_t wanted =
             std::min(options.max_records.value_or(INT64_MAX) - delivered_, kRecordsPerPoll);
@@ -54,7 +54,7 @@ Task<Status> ConsumeLoop::read_shared(Session session, client::ShareConsumer& co
             if (!client::is_retriable(polled.error().code))
                 co_return std::unexpected(polled.error());
             report_trouble(polled.error());
-            (void)co_await runtime.sleep_for(kShareBackoff);
+            (void)co_await backoff.sleep();
         }
         if (is_joining || (polled && !polled->empty())) last_progress_ = runtime.now();
         if (options.idle_timeout && runtime.now() - last_progress_ > *options.idle_timeout) break;

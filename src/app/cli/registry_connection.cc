@@ -10,6 +10,7 @@
 #include "app/cli/client_file.h"
 #include "app/cli/requests.h"
 #include "app/common/java_web_options.h"
+#include "base/backoff.h"
 #include "base/base64.h"
 #include "base/java_text.h"
 #include "base/settings/registry.h"
@@ -26,7 +27,6 @@ namespace {
 
 constexpr std::string_view kPropertyPrefix = "schema.registry.";
 constexpr size_t kMaxRegistryResponseBytes = size_t{64} << 20;
-constexpr Duration kRegistryBackoff = std::chrono::milliseconds(250);
 
 std::string without_credentials(std::string url) {
     const size_t start = url.find("://") + 3;
@@ -60,6 +60,7 @@ private:
         request.method = std::move(method);
         request.limits_only_stalls = true;
         request.body = Buffer::copy_of(std::string_view(body));
+        Backoff backoff(runtime, kDefaultBackoff);
         for (size_t attempt = 1;; ++attempt) {
             request.url = urls_.front() + target;
             const auto response =
@@ -84,7 +85,7 @@ private:
                                 truststore_hint(response.error())));
             }
             std::ranges::rotate(urls_, urls_.begin() + 1);
-            if (attempt >= urls_.size()) (void)co_await runtime.sleep_for(kRegistryBackoff);
+            if (attempt >= urls_.size()) (void)co_await backoff.sleep();
         }
     }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/backoff.h"
 #include "protocol/api_versions.h"
 #include "protocol/create_partitions.h"
 #include "protocol/delete_topics.h"
@@ -48,8 +49,9 @@ Status confirm_deletion(const std::vector<std::string>& names) {
 }  // namespace
 
 Task<Result<client::Topic>> find_topic(Session session, std::string name, bool creates) {
-    constexpr int kMaxAttempts = 100;
+    constexpr int kMaxAttempts = 140;  // About 5 s.
     const Instant deadline = session.deadline();
+    Backoff backoff(session.client.runtime(), kFailoverBackoff);
     for (int attempt = 1;; ++attempt) {
         auto found = co_await session.client.topic(name, creates, session.deadline());
         const ErrorCode code = found ? ErrorCode::none : found.error().code;
@@ -58,7 +60,7 @@ Task<Result<client::Topic>> find_topic(Session session, std::string name, bool c
         if (!creates || !is_coming || attempt == kMaxAttempts ||
             session.client.runtime().now() >= deadline)
             co_return found;
-        (void)co_await session.client.runtime().sleep_for(std::chrono::milliseconds(50));
+        (void)co_await backoff.sleep();
     }
 }
 

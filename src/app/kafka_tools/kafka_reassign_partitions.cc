@@ -13,6 +13,7 @@
 #include "app/cli/topics.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "app/kafka_tools/partition_file.h"
+#include "base/backoff.h"
 #include "client/administration.h"
 #include "protocol/alter_replica_log_dirs.h"
 
@@ -213,6 +214,7 @@ private:
         request.dirs.push_back(
             {directory, {{replica.first.topic, {replica.first.partition.value()}}}});
         Runtime& runtime = session.client.runtime();
+        Backoff backoff(runtime, kDefaultBackoff);
         for (const Instant deadline = session.deadline();;) {
             CO_TRY(const auto response, co_await call_broker(session, replica.second, request));
             const bool has_result =
@@ -225,7 +227,7 @@ private:
                     code));
                 break;
             }
-            (void)co_await runtime.sleep_for(std::chrono::milliseconds(100));
+            (void)co_await backoff.sleep();
         }
         print(fmt::format(
             "Successfully started moving log directory to {} for replica {} with broker {} \n",

@@ -10,6 +10,7 @@
 #include "app/common/java_exception.h"
 #include "app/container/this_container.h"
 #include "app/kafka_tools/kafka_tools.h"
+#include "base/backoff.h"
 #include "base/uuid.h"
 #include "client/configs.h"
 #include "ottla/settings.h"
@@ -101,9 +102,10 @@ public:
         const Instant deadline =
             runtime.now() + std::chrono::seconds(container::is_in_image() ? 10 : 0);
         auto created = co_await create_topic(session, topic);
+        Backoff backoff(runtime, kDefaultBackoff);
         while (!created && created.error().code == ErrorCode::invalid_replication_factor &&
                runtime.now() < deadline) {
-            (void)co_await runtime.sleep_for(std::chrono::milliseconds(200));
+            (void)co_await backoff.sleep();
             created = co_await create_topic(session, topic);
         }
         if (!created && created.error().code == ErrorCode::topic_already_exists) {

@@ -40,7 +40,7 @@ public:
     bool includes_unknown_topics = false;
 
     Task<Status> run(Session session) override {
-        constexpr int kAttempts = 8;
+        constexpr int kAttempts = 9;
         CO_TRY(max_modified_,
                parse_time_bound("--older-than", older_than, session.client.runtime().wall_time()));
         CO_TRY(const ObjectStores stores, open_object_stores(*session.backend, settings));

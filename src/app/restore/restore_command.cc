@@ -33,7 +33,7 @@ namespace ottla::app {
 namespace restore {
 namespace {
 
-constexpr int kStoreAttempts = 8;
+constexpr int kStoreAttempts = 9;
 
 struct RestoreRequest {
     RestoreOptions options;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/background.h"
+#include "base/backoff.h"
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 #include "config/node_facts.h"
@@ -168,7 +169,7 @@ private:
     }
 
     Task<> watch_for_clones() {
-        while (!background_.is_stopped()) {
+        for (Backoff backoff(runtime(), kDefaultBackoff); !background_.is_stopped();) {
             const milliseconds interval = intervals().roll_call;
             const Result<uint32_t> generation = co_await ownership_->check();
             if (generation) co_await clones_->run_round(*generation, interval);
@@ -176,7 +177,7 @@ private:
                 return there.set_may_delete(may);
             };
             if (may_delete_ != clones_->may_delete()) (void)co_await on_each_shard(set);
-            const milliseconds pause = generation ? interval : milliseconds(100);
+            const Duration pause = generation ? interval : backoff.next();
             (void)co_await background_.sleep_for(pause);
         }
     }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "protocol/api_versions.h"
 
 namespace ottla::broker {
@@ -14,9 +15,8 @@ using namespace std::chrono_literals;
 constexpr Duration kPingInterval = 30s;
 constexpr Duration kPingTimeout = 5s;
 constexpr int16_t kPingVersion = 3;
-/// Between two attempts to open the spare. It doubles while they fail, as under a connection limit.
-constexpr Duration kMinBackoff = 1s;
-constexpr Duration kMaxBackoff = 60s;
+/// Between two attempts to open the spare. A connection limit may refuse them for ever.
+constexpr BackoffPolicy kSpareBackoff{1s, 60s};
 /// How long an attempt to open the spare may keep the fetcher from sending long polls.
 constexpr Duration kExpectedWithin = 2s;
 
@@ -39,7 +39,7 @@ struct FetchConnections::Pair {
     Instant spare_expected_until;
     Instant next_open;
     Instant next_ping;
-    Duration backoff = kMinBackoff;
+    uint64_t failed_opens = 0;
     bool is_pinging = false;
     bool is_over = false;
     Event wake;
@@ -148,8 +148,8 @@ Task<> FetchConnections::open_spare(Pair& pair) {
     pair.spare_expected_until = runtime_.now() + kExpectedWithin;
     auto opened = co_await connector_.open(pair.leader);
     pair.spare_expected_until = {};
-    pair.backoff = opened ? kMinBackoff : std::min(2 * pair.backoff, kMaxBackoff);
-    pair.next_open = runtime_.now() + pair.backoff;
+    pair.failed_opens = opened ? 0 : pair.failed_opens + 1;
+    pair.next_open = runtime_.now() + kSpareBackoff.after(pair.failed_opens, runtime_.random());
     pair.next_ping = runtime_.now() + kPingInterval;
     if (!opened) co_return;
     pair.spare = *std::move(opened);

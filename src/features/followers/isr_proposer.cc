@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/backoff.h"
 #include "config/node_facts.h"
 #include "features/followers/directory_assignment.h"
 #include "metadata/directory_ids.h"
@@ -21,7 +22,6 @@ using replication::IsrProposal;
 using replication::IsrResponse;
 
 constexpr size_t kMaxPartitionsPerRequest = 2000;
-constexpr Duration kRetryBackoff = std::chrono::milliseconds(50);
 
 AlterPartitionRequest::PartitionData proposal_entry(PartitionIndex index,
                                                     const IsrProposal& proposal) {
@@ -56,7 +56,7 @@ void IsrProposer::enqueue(const PartitionKey& key) {
 Task<> IsrProposer::run() {
     const Gate::Pass inside = inside_.enter();
     co_await runtime_.yield();  // Many partitions change at once, and share a request.
-    while (!inside_.is_closed() && !queued_.empty()) {
+    for (Backoff backoff(runtime_, kFailoverBackoff); !inside_.is_closed() && !queued_.empty();) {
         const Proposals proposals = take_queued();
         if (proposals.empty()) continue;
         log_request(proposals);
@@ -75,7 +75,7 @@ Task<> IsrProposer::run() {
         }
         if (!unchanged.empty()) co_await bump_partition_epochs(std::move(unchanged));
         if (!retries || inside_.is_closed()) continue;
-        (void)co_await runtime_.sleep_for(kRetryBackoff);
+        (void)co_await backoff.sleep();
     }
     is_running_ = false;
 }

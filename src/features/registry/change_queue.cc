@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "config/node_facts.h"
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
@@ -15,7 +16,6 @@ namespace ottla::registry {
 namespace {
 
 constexpr size_t kMaxChangesBytes = 1024UZ * 1024;
-constexpr Duration kChangeBackoff = std::chrono::milliseconds(50);
 constexpr Duration kForwardTimeout = std::chrono::seconds(10);
 /// Each proof is a record, so lookups of unknown ids must not cause many.
 constexpr Duration kProofInterval = std::chrono::milliseconds(10);
@@ -65,9 +65,10 @@ Task<Result<broker::RegistryResponse>> ChangeQueue::enqueue(const broker::Regist
 
 Task<> ChangeQueue::run() {
     const auto is_waiting = [](const auto& pending) { return !pending->is_finished; };
+    Backoff backoff(runtime(), kFailoverBackoff);
     while (std::ranges::any_of(queue_, is_waiting) && !background_.is_stopped()) {
         const bool has_progressed = co_await attempt();
-        if (!has_progressed) (void)co_await background_.sleep_for(kChangeBackoff);
+        if (!has_progressed) (void)co_await background_.sleep_for(backoff.next());
     }
     is_running_ = false;
 }

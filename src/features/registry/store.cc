@@ -97,7 +97,7 @@ Task<Result<Snapshot>> Store::wait_for_round(Instant deadline) {
 }
 
 Task<> Store::run_rounds() {
-    Backoff backoff(std::chrono::milliseconds(5), std::chrono::milliseconds(200));
+    Backoff backoff(runtime(), kFailoverBackoff);
     while (finished_round_ < wanted_round_ && !background_.is_stopped()) {
         ++started_round_;
         const Status result = co_await run_round();
@@ -112,7 +112,7 @@ Task<> Store::run_rounds() {
             services_.log.write(LogLevel::error,
                                 "the schema registry does not serve: " + result.error().detail);
         error_ = result.error();
-        (void)co_await background_.sleep_for(backoff.next(runtime().random()));
+        (void)co_await background_.sleep_for(backoff.next());
     }
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/json_writer.h"
 #include "base/settings/topic.h"
 #include "client/retry.h"
@@ -28,7 +29,6 @@ namespace {
 constexpr std::chrono::milliseconds kProduceTimeout{10'000};
 /// Without progress. It is longer than the wait for a leader that does not respond.
 constexpr Duration kRetryTimeout = std::chrono::seconds(20);
-constexpr Duration kProduceBackoff = std::chrono::milliseconds(100);
 constexpr size_t kMaxInlineBytes = 4096;
 constexpr int32_t kUnregistered = -1;
 
@@ -193,7 +193,7 @@ Task<std::string> Production::deliver(client::Sequencer& producer) {
         return has_progress;
     };
     Instant deadline = call_.runtime().now() + kRetryTimeout;
-    while (!delivery.is_done()) {
+    for (Backoff backoff(call_.runtime(), kDefaultBackoff); !delivery.is_done();) {
         co_await send_round(delivery.next_round());
         const bool has_errors =
             std::ranges::any_of(responses_, [](const auto& one) { return one.error_code != 0; });
@@ -203,7 +203,7 @@ Task<std::string> Production::deliver(client::Sequencer& producer) {
             deadline = call_.runtime().now() + kRetryTimeout;
             continue;
         }
-        const Status waited = co_await call_.back_off(kProduceBackoff, deadline);
+        const Status waited = co_await call_.back_off(backoff.next(), deadline);
         if (!waited) delivery.give_up();
     }
     auto print = [&] { return respond(delivery.outcomes()); };

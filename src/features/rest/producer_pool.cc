@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/backoff.h"
 #include "protocol/init_producer_id.h"
 
 namespace ottla::rest {
@@ -33,6 +34,7 @@ Task<client::Sequencer> ProducerPool::take(broker::ConsoleCall user) {
 
 Task<> ProducerPool::refill(broker::ConsoleCall user) {
     refill_deadline_ = frontend_.runtime().now() + kProducerIdTimeout;
+    Backoff backoff(frontend_.runtime(), kDefaultBackoff);
     while (idle_.size() < waiting_ && !background_.is_stopped()) {
         protocol::InitProducerIdRequest request;
         request.transactional_id = std::nullopt;
@@ -41,7 +43,7 @@ Task<> ProducerPool::refill(broker::ConsoleCall user) {
         if (response && response->error_code == 0) {
             idle_.emplace_back(ProducerId{response->producer_id}, ProducerEpoch{0});
         } else {
-            (void)co_await background_.sleep_for(kProducerIdTimeout / 10);
+            (void)co_await background_.sleep_for(backoff.next());
         }
     }
     refill_deadline_.reset();

@@ -28,6 +28,7 @@ namespace {
 constexpr int64_t kDefaultReadBytes = 1024 * 1024;
 constexpr int64_t kDefaultWaitMs = 1000;
 constexpr int64_t kMaxWaitMs = 60'000;
+constexpr BackoffPolicy kPolling{std::chrono::milliseconds(10), std::chrono::milliseconds(200)};
 constexpr size_t kMaxSchemasPerRead = 100;
 constexpr std::string_view kNoRecords = "[]";
 
@@ -135,8 +136,7 @@ BodyTask read_records(Call& call) {
     CO_TRY(const int64_t bytes, number_parameter(call.request, "max_bytes", kDefaultReadBytes));
     const Instant deadline =
         call.runtime().now() + std::chrono::milliseconds(std::min(wait_ms, kMaxWaitMs));
-    Backoff backoff(std::chrono::milliseconds(10), std::chrono::milliseconds(200));
-    while (true) {
+    for (Backoff backoff(call.runtime(), kPolling);;) {
         const int64_t before = next;
         (void)co_await call.shared.reads.take(1);
         ApiResult<std::string> body = co_await read_once(
@@ -148,8 +148,7 @@ BodyTask read_records(Call& call) {
         // The client cannot learn that aborted records were skipped, so they do not count against the timeout.
         if (body && next != before) continue;
         next = before;
-        const Status waited =
-            co_await call.back_off(backoff.next(call.runtime().random()), deadline);
+        const Status waited = co_await call.back_off(backoff.next(), deadline);
         if (!waited) co_return body;
     }
 }

@@ -107,8 +107,7 @@ std::vector<std::string> TieringStatus::problems() const {
 }
 
 Duration retry_delay(Runtime& runtime, uint32_t failures) {
-    const Backoff backoff(std::chrono::milliseconds(100), std::chrono::milliseconds(6400));
-    return backoff.after(failures, runtime.random());
+    return kStoreBackoff.after(uint64_t{failures} + 1, runtime.random());
 }
 
 Instant store_deadline(const Runtime& runtime, uint64_t bytes) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/transactions/transaction_calls.h"
 
+#include "base/backoff.h"
 #include "config/internal_topic_names.h"
 #include "config/node_facts.h"
 #include "coordinator/errors.h"
@@ -20,7 +21,6 @@ namespace {
 
 /// A clean restart moves a coordinator within this time.
 constexpr Duration kCoordinatorMoveTimeout = std::chrono::seconds(1);
-constexpr Duration kRetryBackoff = std::chrono::milliseconds(20);
 
 template <class Ask>
 Task<Result<TransactionAnswer>> ask_once(TransactionCoordinators& local,
@@ -144,14 +144,14 @@ Task<TransactionAnswer> ask_transaction(TransactionCoordinators& local, coordina
 /// librdkafka fails the transaction for that.
 Task<TransactionAnswer> ask_anywhere(TransactionCoordinators& local, coordinator::AddAsk ask) {
     const Instant deadline = local.runtime().now() + kCoordinatorMoveTimeout;
-    while (true) {
+    for (Backoff backoff(local.runtime(), kFailoverBackoff);;) {
         const Result<PartitionKey> key = transaction_place(local, ask.id);
         if (!key) co_return refusal(key.error().code);
         auto calling = call_leader(local, *key, ask);
         TransactionAnswer result = co_await std::move(calling);
         if (!is_coordinator_moving(result.error) || local.runtime().now() >= deadline)
             co_return result;
-        const Status slept = co_await local.runtime().sleep_for(kRetryBackoff);
+        const Status slept = co_await backoff.sleep();
         if (!slept) co_return result;
     }
 }

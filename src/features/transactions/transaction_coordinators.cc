@@ -19,7 +19,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kFirstPause = 10ms;
 /// A topic that this shard does not know may be new, and another shard knew it when it became part of the
 /// transaction. After tries with pauses of this length in total it is deleted.
 constexpr Duration kNewTopicPauses = 3s;
@@ -114,18 +113,17 @@ Task<> TransactionCoordinators::finish_all(One& one) {
     if (one.state.is_serving()) load_times_.observe(runtime().now() - began);
     auto& transactions = static_cast<Transactions&>(*one.machine);
     uint64_t seen = 0;
-    while (one.state.is_serving()) {
+    for (Backoff backoff(runtime(), kFailoverBackoff); one.state.is_serving();) {
         auto look = [&transactions, seen](Ticket asked, Turn turn) {
             transactions.next_endings(asked, seen, turn);
         };
         auto looking = one.state.ask<Endings>(Ticket{router().next_ticket()}, look);
         Result<Endings> found = co_await std::move(looking);
         if (!found) {  // Its partition may be about to go.
-            auto sleep = runtime().sleep_for(kFirstPause);
-            auto resigned = one.resigned.wait();
-            (void)co_await when_any(sleep, resigned);
+            co_await backoff.sleep_unless(one.resigned);
             continue;
         }
+        backoff.reset();
         // A decision that is not committed yet is asked for again.
         if (found->empty()) continue;
         seen = found->back().order;
@@ -137,7 +135,7 @@ Task<> TransactionCoordinators::finish(One& one, Endings endings) {
     const Gate::Pass inside = one.helpers.enter();
     std::vector<uint64_t> done;
     const Instant began = runtime().now();
-    Backoff backoff(kFirstPause, 1s);
+    Backoff backoff(runtime(), kPeerBackoff);
     for (Duration paused{}; inside && one.state.is_serving();) {
         auto writing = write_markers(one, endings, paused < kNewTopicPauses);
         co_await std::move(writing);
@@ -153,7 +151,7 @@ Task<> TransactionCoordinators::finish(One& one, Endings endings) {
         if (is_told) done.clear();
         const bool is_done = endings.empty() && done.empty();
         if (is_done || !one.state.is_serving()) co_return;
-        const Duration pause = backoff.next(runtime().random());
+        const Duration pause = backoff.next();
         auto sleep = runtime().sleep_for(pause);
         auto resigned = one.resigned.wait();
         (void)co_await when_any(sleep, resigned);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "client/connector.h"
 
 namespace ottla::node {
@@ -10,7 +11,6 @@ namespace ottla::node {
 namespace {
 
 constexpr Duration kAddressTimeout = std::chrono::seconds(1);
-constexpr Duration kAddressRetryInterval = std::chrono::seconds(1);
 /// Names of new containers and pods may take a while to appear in DNS.
 constexpr Duration kWarningInterval = std::chrono::seconds(2);
 constexpr int kAttemptsBeforeWarning = 5;
@@ -52,17 +52,10 @@ Task<Status> AddressCheck::connect(Endpoint endpoint) {
     co_return Status();
 }
 
-Task<> AddressCheck::pause(Duration time) {
-    if (is_closed_) co_return;
-    auto over = ports_.runtime.sleep_for(time);
-    auto closing = closing_.wait();
-    (void)co_await when_any(over, closing);
-}
-
 Task<> AddressCheck::retry_until_it_works(Address address) {
     const Gate::Pass pass = inside_.enter();
-    while (pass && !is_closed_) {
-        co_await pause(kAddressRetryInterval);
+    for (Backoff backoff(ports_.runtime, kBackgroundBackoff); pass && !is_closed_;) {
+        co_await backoff.sleep_unless(closing_);
         const Status connected = co_await connect(address.told);
         if (!connected) continue;
         problems_.erase(address.setting);
@@ -77,7 +70,9 @@ Task<> AddressCheck::warn_unless_reachable(Address address) {
     const Gate::Pass pass = inside_.enter();
     Status connected;
     for (int attempt = 0; pass && attempt < kAttemptsBeforeWarning; ++attempt) {
-        co_await pause(kWarningInterval);
+        auto closing = closing_.wait();
+        (void)co_await with_deadline(ports_.runtime, closing,
+                                     ports_.runtime.now() + kWarningInterval);
         connected = co_await connect(address.told);
         if (connected || is_closed_) co_return;
     }

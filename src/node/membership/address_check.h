@@ -49,7 +49,6 @@ public:
 
 private:
     Task<Status> connect(Endpoint endpoint);
-    Task<> pause(Duration time);
     Task<> retry_until_it_works(Address address);
     Task<> warn_unless_reachable(Address address);
 

@@ -7,6 +7,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/interval.h"
 #include "base/settings/requests.h"
 #include "metadata/undelete.h"
@@ -18,7 +19,6 @@ namespace {
 /// Bounds how long a lost AlterPartition request can make a leader wait for a dead follower.
 constexpr Duration kAttemptTimeout = std::chrono::seconds(5);
 constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
-constexpr Duration kAssignmentBackoff = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -87,7 +87,7 @@ void ControllerRequests::assign_misplaced() {
 /// The metadata that shows a withdrawal ends it, so the responses do not matter.
 Task<> ControllerRequests::withdraw_in_background() {
     constexpr size_t kMaxPartitions = 2000;
-    constexpr Duration kBackoff = std::chrono::milliseconds(200);
+    Backoff backoff(node_.lifecycle.runtime(), kDefaultBackoff);
     const Gate::Pass pass = node_.lifecycle.background().enter();
     while (pass && !node_.lifecycle.is_stopping() && !node_.partitions.withdrawing().empty()) {
         protocol::AssignReplicasToDirsRequest request;
@@ -98,13 +98,14 @@ Task<> ControllerRequests::withdraw_in_background() {
         for (const auto& key : node_.partitions.withdrawing() | std::views::take(kMaxPartitions))
             absent.topics.push_back({key.topic_id, {{key.index.value()}}});
         (void)co_await node_.quorum.request(std::move(request), kAttemptTimeout);
-        if (!node_.lifecycle.is_stopping()) co_await node_.lifecycle.sleep_for(kBackoff);
+        if (!node_.lifecycle.is_stopping()) co_await node_.lifecycle.sleep_for(backoff.next());
     }
     is_withdrawing_ = false;
 }
 
 Task<> ControllerRequests::assign_in_background(std::vector<broker::AssignedLog> logs) {
     const Gate::Pass pass = node_.lifecycle.background().enter();
+    Backoff backoff(node_.lifecycle.runtime(), kBackgroundBackoff);
     for (bool is_first = true; pass && !node_.lifecycle.is_stopping(); is_first = false) {
         const Status assigned = co_await assign_directories(logs);
         std::erase_if(logs,
@@ -121,7 +122,7 @@ Task<> ControllerRequests::assign_in_background(std::vector<broker::AssignedLog>
                                "its partition"
                              : assigned.error().detail));
         }
-        co_await node_.lifecycle.sleep_for(kAssignmentBackoff);
+        co_await node_.lifecycle.sleep_for(backoff.next());
     }
 }
 

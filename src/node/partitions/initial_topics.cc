@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/backoff.h"
 #include "base/java_text.h"
 #include "base/numbers.h"
 #include "base/printable.h"
@@ -16,8 +17,6 @@
 
 namespace ottla::node {
 namespace {
-
-constexpr std::chrono::milliseconds kCreateRetryInterval{200};
 
 /// -1 for an empty field; nothing unless it is a positive number or -1.
 template <class Number>
@@ -79,21 +78,13 @@ InitialTopics::InitialTopics(const broker::Services& services, std::vector<Initi
 
 Task<> InitialTopics::start() {
     co_await create_pending(true);
-    if (!pending_.empty()) runtime_.spawn(retry());
-}
-
-Task<> InitialTopics::stop() {
-    pending_.clear();
-    stopping_.notify_all();
-    co_await background_.close();
+    if (!pending_.empty()) background_.spawn(retry());
 }
 
 Task<> InitialTopics::retry() {
-    const Gate::Pass pass = background_.enter();
-    while (pass && !pending_.empty()) {
-        auto pause = runtime_.sleep_for(kCreateRetryInterval);
-        auto stopping = stopping_.wait();
-        co_await when_any(pause, stopping);
+    for (Backoff backoff(runtime_, kDefaultBackoff); !pending_.empty();) {
+        const Status slept = co_await background_.sleep_for(backoff.next());
+        if (!slept) co_return;
         co_await create_pending(false);
     }
 }

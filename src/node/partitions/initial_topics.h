@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ottla/sync.h"
+#include "base/background.h"
 #include "protocol/create_topics.h"
 #include "shard/services.h"
 
@@ -25,7 +25,7 @@ public:
 
     /// Returns after the first attempt. Failures are logged.
     Task<> start();
-    Task<> stop();
+    Task<> stop() { return background_.close(); }
 
 private:
     Task<> create_pending(bool is_first);
@@ -36,8 +36,7 @@ private:
     const broker::MetadataView& metadata_;
     broker::ControllerClient& controller_;
     std::vector<InitialTopic> pending_;
-    Event stopping_{runtime_};
-    Gate background_{runtime_};
+    Background background_{runtime_};
 };
 
 }  // namespace ottla::node

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/quorum/listener_probe.h"
 
+#include "base/backoff.h"
 #include "client/connector.h"
 
 namespace ottla::node {
@@ -13,14 +14,13 @@ using namespace std::chrono_literals;
 constexpr Duration kLongestProbe = 200ms;
 /// Of one attempt, which needs a round trip and perhaps a DNS lookup.
 constexpr Duration kConnectTimeout = 1s;
-constexpr Duration kProbeBackoff = 2ms;
 
 }  // namespace
 
 /// A process that ends closes its listeners last: a connection that is taken says nothing until it stays open.
 Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
     const Instant deadline = ports.runtime.now() + kLongestProbe;
-    for (Duration pause = kProbeBackoff; ports.runtime.now() < deadline; pause *= 2) {
+    for (Backoff backoff(ports.runtime, kPeerBackoff); ports.runtime.now() < deadline;) {
         const Instant limit = ports.runtime.now() + kConnectTimeout;
         auto stream = co_await client::connect_unless(ports, listener, limit, nullptr, stop);
         if (!stream && stream.error().code == ErrorCode::connection_refused) co_return true;
@@ -30,7 +30,7 @@ Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
             (void)co_await with_deadline(ports.runtime, end, deadline);
             (*stream)->close();
         }
-        (void)co_await ports.runtime.sleep_for(pause);
+        (void)co_await backoff.sleep();
     }
     co_return false;
 }

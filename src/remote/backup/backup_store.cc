@@ -8,13 +8,13 @@
 #include <span>
 #include <utility>
 
+#include "base/backoff.h"
 #include "ottla/workers.h"
 
 namespace ottla::remote {
 
 namespace {
 
-constexpr Duration kFirstBackupBackoff = std::chrono::milliseconds(50);
 constexpr uint64_t kMaxBackupObjectBytes = 1U << 30U;
 constexpr size_t kMaxKeysPerRemove = 250;
 
@@ -23,13 +23,14 @@ constexpr size_t kMaxKeysPerRemove = 250;
 template <class Call>
 std::invoke_result_t<Call&, Instant> BackupStore::with_retries(uint64_t bytes, Call call) {
     const Duration timeout = stall_timeout(bytes);
-    for (int attempt = 0;; ++attempt) {
+    Backoff backoff(runtime_, kStoreBackoff);
+    for (int attempt = 1;; ++attempt) {
         auto result = co_await call(runtime_.now() + timeout);
         const ErrorCode code = result ? ErrorCode::none : result.error().code;
         const bool may_pass = code == ErrorCode::io_error || code == ErrorCode::request_timed_out ||
                               code == ErrorCode::throttling_quota_exceeded;
-        if (!may_pass || attempt + 1 >= attempts_) co_return result;
-        (void)co_await runtime_.sleep_for(kFirstBackupBackoff * (1 << attempt));
+        if (!may_pass || attempt >= attempts_) co_return result;
+        (void)co_await backoff.sleep();
     }
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/time_slice.h"
 #include "client/offsets.h"
 #include "features/mirroring/findings/view.h"
@@ -148,7 +149,7 @@ void Copier::track(const PartitionKey& key, replication::Partition& partition) {
         led = std::make_shared<LedPartition>(LedPartition{
             key, partition.log_name(), epoch,
             PartitionCopy(stored, before.current_at, complete_at, services_.node.faults), stored,
-            mirrored.source_id});
+            mirrored.source_id, Backoff(destination_.runtime(), kBackgroundBackoff)});
     }
     led->is_paused = mirrored.state != MirrorState::mirroring;
 }
@@ -218,7 +219,7 @@ Result<Fetcher::Target> Copier::route(LedPartition& led, replication::Partition&
                         : cluster_.leader_of(led.name);
     if (!leader) {
         led.needs_metadata = true;
-        led.retry_at = destination_.now() + 1s;
+        led.retry_at = destination_.now() + led.backoff.next();
     }
     if (const SourceLeader now = leader.value_or(SourceLeader());
         std::exchange(led.source, now) != now) {
@@ -297,7 +298,7 @@ Task<> Copier::find_remote_last(LedPartitionPtr led, LocalLog log) {
     const Result<Buffer> last = co_await replication::last_batch_of(
         read, log.start, log.local_start, replication::BatchKind::committed_records);
     remote_searches_.give_back(1);
-    led->retry_at = destination_.now() + (last ? 0s : 5s);
+    led->retry_at = destination_.now() + (last ? Duration() : led->backoff.next());
     if (last) led->remote_last = Buffer::copy_of(last->span());
     if (!last) led->problem = "cannot read the remote store: " + last.error().detail;
 }
@@ -347,6 +348,7 @@ Task<std::vector<LedPartitionPtr>> Copier::all_led() {
 }
 
 Task<> Copier::metadata_loop() {
+    Backoff backoff(destination_.runtime(), kBackgroundBackoff);
     for (Instant all_due = destination_.now() + kMetadataMaxAge;;) {
         const Status woken = co_await background_.wait(needs_metadata_, all_due);
         if (!woken) co_return;
@@ -357,8 +359,9 @@ Task<> Copier::metadata_loop() {
         if (read && of_all) co_await read_starts();
         if (of_all) all_due = destination_.now() + kMetadataMaxAge;
         needs_review_.notify_all();
-        const Duration backoff = read ? 100ms : 1s;
-        (void)co_await background_.sleep_for(backoff);
+        if (read) backoff.reset();
+        const Duration pause = read ? 100ms : backoff.next();
+        (void)co_await background_.sleep_for(pause);
     }
 }
 
@@ -419,7 +422,7 @@ Task<> Copier::read_ranges() {
         if (slice.is_over()) co_await slice.yield();
         replication::Partition* const partition = led->find(services_);
         led->needs_range = false;
-        led->retry_at = destination_.now() + 1s;
+        led->retry_at = destination_.now() + led->backoff.next();
         if (partition == nullptr || !starts.contains(led->name) || !ends.contains(led->name))
             continue;
         led->copy.learn_range(starts.at(led->name), ends.at(led->name), local_log(*partition),

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/time_slice.h"
 #include "client/topic_requests.h"
 #include "shard/metadata_view.h"
@@ -26,8 +27,7 @@ constexpr size_t kAdmissionBytes = 1024UZ * 1024;
 constexpr Duration kIdleTimeout = 10s;
 /// Below the stall timeout of the connection.
 constexpr Duration kMaxFetchWait = 12s;
-constexpr Duration kMinBackoff = 2ms;
-constexpr Duration kMaxBackoff = 500ms;
+constexpr uint64_t kEmptyResponsesBeforeProblem = 9;
 
 /// A partition that joins a fetcher has to wait for the request in progress.
 Duration usual_wait(const Fetcher::Target& target) { return target.is_for_backlog ? 100ms : 500ms; }
@@ -103,7 +103,7 @@ void Fetcher::drop(LedPartition& led, const Error& why) {
     led.needs_range = why.code == ErrorCode::offset_out_of_range;
     led.needs_metadata = true;
     // The first failure is usually a leader change.
-    led.retry_at = runtime_.now() + (led.problem.empty() ? 0s : 1s);
+    led.retry_at = runtime_.now() + (led.problem.empty() ? Duration() : led.backoff.next());
     led.problem = why.detail;
     remove(led);
 }
@@ -155,7 +155,8 @@ protocol::FetchRequest Fetcher::next_request() {
     if (mirror_.max_bytes_per_second > 0)
         response_bytes_ = std::min(response_bytes_, mirror_.max_bytes_per_second / 4);
     response_bytes_ = std::clamp<int64_t>(response_bytes_, kMinResponseBytes, kMaxResponseBytes);
-    auto request = client::fetch_request({client::Isolation::read_committed, max_wait_, 1, static_cast<int32_t>(response_bytes_)});
+    auto request = client::fetch_request(
+        {client::Isolation::read_committed, max_wait_, 1, static_cast<int32_t>(response_bytes_)});
     session_.fill_request(request, kMaxResponseBytes);
     // A source without sessions serves the partitions in the order of each request.
     rotate_by(request.topics, runtime_.random());
@@ -215,7 +216,8 @@ Duration Fetcher::pace(Duration took) {
         LedPartition& led = *at->second;
         if (!led.copy.expects_records()) continue;
         is_starved = true;
-        if (has_progress_ || (max_wait_ < 1s && backoff_ < kMaxBackoff)) break;
+        if (has_progress_ || (max_wait_ < 1s && empty_responses_ < kEmptyResponsesBeforeProblem))
+            break;
         led.problem = fmt::format(
             "the source sends no records from offset {} on, although it has them; its remote "
             "store may be slow",
@@ -226,9 +228,10 @@ Duration Fetcher::pace(Duration took) {
     } else if (has_timed_out || took < usual_wait(target_) / 2) {
         max_wait_ = usual_wait(target_);
     }
-    if (has_progress_ || has_timed_out) return backoff_ = {};
-    // The source has responded at once with nothing new. The first time, that may have been a new high watermark.
-    return std::exchange(backoff_, std::clamp(2 * backoff_, kMinBackoff, kMaxBackoff));
+    empty_responses_ = has_progress_ || has_timed_out ? 0 : empty_responses_ + 1;
+    // The first one may have brought a new high watermark.
+    return empty_responses_ < 2 ? Duration()
+                                : kPeerBackoff.after(empty_responses_ - 2, runtime_.random());
 }
 
 Task<> Fetcher::wait_for_quotas(Duration pause, int64_t bytes) {
@@ -253,6 +256,7 @@ Task<> Fetcher::take(PartitionKey key, const Fetched& fetched, Instant sent) {
     if (led->fetcher != this) co_return;
     if (!appended) co_return drop(*led, appended.error());
     led->problem.clear();
+    led->backoff.reset();
     led->has_fetched_start = fetched.log_start_offset > 0;
     has_progress_ = has_progress_ || led->copy.fetch_offset() != before;
     want(*led);

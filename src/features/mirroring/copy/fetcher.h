@@ -81,7 +81,8 @@ private:
     bool has_progress_ = false;
     /// The request's max_wait_ms. It grows until the source can read its remote store in that time.
     Duration max_wait_;
-    Duration backoff_{};
+    /// Responses in a row that came at once and had nothing new.
+    uint64_t empty_responses_ = 0;
     Instant confirmed_at_ = kLongAgo;
     FairAccount account_;
     size_t admitted_bytes_ = 0;

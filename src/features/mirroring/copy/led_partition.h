@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "config/node_facts.h"
 #include "features/mirroring/copy/partition_copy.h"
 #include "features/mirroring/source_state.h"
@@ -35,6 +36,8 @@ struct LedPartition {
     ConfigValues stored;
     /// Its topic's id at the source when the copy began.
     Uuid pinned_id;
+    /// For `retry_at`. A fetch that succeeds resets it.
+    Backoff backoff;
     bool is_paused = false;
     /// The source has another topic of its name.
     bool is_replaced = false;

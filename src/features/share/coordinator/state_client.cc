@@ -137,8 +137,7 @@ bool StateClient::is_retriable(ErrorCode code, const PartitionKey& key) const {
 Task<Result<StoredState>> StateClient::call(StateRequest request, Instant deadline) {
     const Gate::Pass inside = inside_.enter();
     std::string last_error;
-    Backoff backoff(std::chrono::milliseconds(5), std::chrono::milliseconds(500));
-    while (!is_stopping_) {
+    for (Backoff backoff(runtime(), kPeerBackoff); !is_stopping_;) {
         if (const auto location = local_.locate(request.key)) {
             auto calling = location->leader == services_.node.id
                                ? local_.serve(request)
@@ -155,9 +154,7 @@ Task<Result<StoredState>> StateClient::call(StateRequest request, Instant deadli
         if (is_stopping_) break;
         if (runtime().now() >= deadline)
             co_return fail(ErrorCode::coordinator_not_available, last_error);
-        const Duration pause = backoff.next(runtime().random());
-        auto changed = changed_.wait();
-        (void)co_await with_deadline(runtime(), changed, runtime().now() + pause);
+        co_await backoff.sleep_unless(changed_);
     }
     co_return fail(ErrorCode::coordinator_not_available, "the broker is stopping");
 }

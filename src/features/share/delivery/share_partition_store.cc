@@ -16,7 +16,6 @@ namespace ottla::share {
 namespace {
 
 constexpr Duration kCoordinatorTimeout = std::chrono::seconds(5);
-constexpr Duration kRetryDelay = std::chrono::milliseconds(50);
 /// Less than it takes to replace a leader that is cut off.
 constexpr Duration kOrderedLease = std::chrono::milliseconds(200);
 constexpr size_t kMaxDeadLettersPerBatch = 1000;
@@ -30,14 +29,14 @@ Task<Result<StoredState>> SharePartition::call_coordinator(StateOperation operat
     // An operator may have set the start offset beyond the log, and then it says nothing of any record.
     state.log_epoch = state.start <= log_end_ ? log_epoch_ : kNoLeaderEpoch;
     const StateRequest request{operation, key_, std::move(state)};
-    while (!closed_by_) {
+    for (Backoff backoff(runtime_, kFailoverBackoff); !closed_by_;) {
         const Instant began = runtime_.now();
         Result<StoredState> result =
             co_await services_.state.call(request, began + kCoordinatorTimeout);
         if (result) confirmed_at_ = began;
         if (result || result.error().code != ErrorCode::coordinator_not_available) co_return result;
         warn("the share coordinator is not available, retrying: " + result.error().detail);
-        co_await pause_until(runtime_.now() + kRetryDelay);
+        co_await pause_until(runtime_.now() + backoff.next());
     }
     co_return std::unexpected(*closed_by_);
 }
@@ -107,6 +106,7 @@ Task<Result<Offset>> SharePartition::initial_offset() {
     replication::ListOffsetsAsk params{
         .timestamp =
             reset_timestamp(services_.shard.metadata.image(), key_.group, runtime_.wall_time())};
+    Backoff backoff(runtime_, kFailoverBackoff);
     for (refresh(); !closed_by_; refresh()) {
         const Offset end = readable_end_;
         params.committed = options_.reads_committed;
@@ -114,7 +114,7 @@ Task<Result<Offset>> SharePartition::initial_offset() {
         if (found) co_return found->offset == kNoOffset ? end : found->offset;
         if (found.error().code != ErrorCode::offset_not_available)
             co_return std::unexpected(found.error());
-        co_await pause_until(runtime_.now() + kRetryDelay);
+        co_await pause_until(runtime_.now() + backoff.next());
     }
     co_return std::unexpected(*closed_by_);
 }
@@ -168,7 +168,7 @@ Task<Status> SharePartition::wait_stored(uint64_t version, Instant deadline) {
 }
 
 Task<> SharePartition::write_dead_letters() {
-    Backoff backoff(kRetryDelay, std::chrono::seconds(2));
+    Backoff backoff(runtime_, kBackgroundBackoff);
     while (refresh() && window_->has_archiving()) {
         std::vector<DeadRecord> records = window_->archiving(kMaxDeadLettersPerBatch);
         // Archiving is stored first, so a record with a dead letter is never delivered again.
@@ -193,7 +193,7 @@ Task<> SharePartition::write_dead_letters() {
         } else {
             warn(fmt::format("failed to write to dead-letter topic {}, retrying: {}", topic,
                              written.error().detail));
-            co_await pause_until(runtime_.now() + backoff.next(runtime_.random()));
+            co_await pause_until(runtime_.now() + backoff.next());
             continue;
         }
         backoff.reset();
