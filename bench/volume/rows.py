@@ -2,6 +2,7 @@
 """The rows of the volume benchmark. Those that need more cores than a small machine has run on a slowed volume, and
 their figures are scaled back."""
 
+import contextlib
 import json
 import subprocess
 import time
@@ -9,7 +10,7 @@ from collections.abc import Callable
 
 import page_cache
 import perf_tools
-from reading import at_the_end, beyond_memory, catch_up, first_read, follower_away, other_disk
+from reading import PRODUCERS, at_the_end, beyond_memory, catch_up, first_read, follower_away, other_disk
 from slow_disk import slow_disk, slow_disk_busy
 from stage import Figures, Stage
 from volume import FAST, GP3, UNLIMITED, Counts
@@ -49,6 +50,14 @@ def quiet_client(stage: Stage) -> Figures:
         quiet = stage.start(f"latency quiet --partitions 2 --client-id quiet --rate 50 --warmup {stage.warmup + 3} "
                             f"--seconds {stage.seconds}")
         return throughput(*stage.measure(BACKLOG)) | {"p99 ms": stage.finish(quiet)["p99_us"] / 1e3}
+
+
+def steady(stage: Stage) -> Figures:
+    """gp3: producers at 30 MB/s, in 16 KB batches to 8 partitions"""
+    with stage.running(GP3):
+        figures, counts = stage.measure(PRODUCERS)
+        return {"MB/s": figures["mb_per_s"], "p50 ms": figures["p50_us"] / 1e3, "p99 ms": figures["p99_us"] / 1e3,
+                "bytes per byte": counts.written / figures["bytes"]}
 
 
 def java_defaults(stage: Stage) -> Figures:
@@ -148,6 +157,26 @@ def after_deletion(stage: Stage) -> Figures:
         return {"p99 ms": stage.finish(quiet)["p99_us"] / 1e3, "MB/s": stage.finish(bulk)["mb_per_s"]}
 
 
+def quiet_beside_large(stage: Stage) -> Figures:
+    """no limits: 50 records a second to a consumer, beside 32 producers with a batch of 400 KB in flight each"""
+    large = "produce large --partitions 8 --client-id large --batch-bytes 409600 --connections 32 --in-flight 1"
+    quiet = "latency quiet --partitions 8 --client-id quiet --record-bytes 100"
+
+    def run_both(rate: int, timing: str) -> list[Figures]:
+        loads = [stage.start(f"{large} {timing}"), stage.start(f"{quiet} --rate {rate} {timing}")]
+        return [stage.finish(load) for load in loads]
+
+    with stage.running(UNLIMITED), contextlib.closing(page_cache.RecycledPages(3)) as pages:
+        # At 50 records a second, Kafka would not compile its code for the quiet client in time.
+        run_both(1000, f"--warmup 0 --seconds {stage.warmup}")
+        stage.sync()
+        pages.refill()
+        producers, beside = run_both(50, f"--warmup 1 --seconds {stage.seconds}")
+        if beside["records"] == 0:
+            raise subprocess.SubprocessError("no record of the quiet client arrived")
+        return {"p50 ms": beside["p50_us"] / 1e3, "p99 ms": beside["p99_us"] / 1e3, "MB/s": producers["mb_per_s"]}
+
+
 def many_partitions(stage: Stage) -> Figures:
     """fast: 64 KB batches to 500 partitions, and fio's synced writes of 1 MiB to one file"""
     with stage.running(FAST):
@@ -158,9 +187,9 @@ def many_partitions(stage: Stage) -> Figures:
 
 
 Row = Callable[[Stage], Figures]
-FOR_LOCAL_DISK: list[Row] = [after_deletion, many_partitions, first_read, at_the_end]
-ROWS: list[Row] = [backlog, without_io_uring, three_nodes, quiet_client, java_defaults, relaxed, single_batch,
+FOR_LOCAL_DISK: list[Row] = [after_deletion, quiet_beside_large, many_partitions, first_read, at_the_end]
+ROWS: list[Row] = [backlog, without_io_uring, three_nodes, quiet_client, steady, java_defaults, relaxed, single_batch,
                    shallow_queue, shards, rereading, old_records, catch_up, beyond_memory, follower_away, other_disk,
                    slow_disk, slow_disk_busy, *FOR_LOCAL_DISK]
-FOR_KAFKA: list[Row] = [backlog, three_nodes, java_defaults, rereading, catch_up, beyond_memory, follower_away,
+FOR_KAFKA: list[Row] = [backlog, three_nodes, steady, java_defaults, rereading, catch_up, beyond_memory, follower_away,
                         slow_disk, slow_disk_busy, *FOR_LOCAL_DISK]

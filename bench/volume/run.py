@@ -27,11 +27,11 @@ def positive(text: str) -> int:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench volume", description=__doc__,
-                                     epilog="rows:\n" + "\n".join(f"  {row.__name__:18}{row.__doc__}" for row in ROWS),
+                                     epilog="rows:\n" + "\n".join(f"  {row.__name__:20}{row.__doc__}" for row in ROWS),
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rows", nargs="+", metavar="ROW", choices=[row.__name__ for row in ROWS])
     parser.add_argument("--disks", nargs="+", choices=[*MKFS, LOCAL], default=[*MKFS, LOCAL],
-                        help="local is the disk of TMPDIR, for the last four rows")
+                        help="local is the disk of TMPDIR, for the last five rows")
     parser.add_argument("--systems", nargs="+", default=["ottla", "kafka"], help="ottla, kafka or an Ottla program")
     parser.add_argument("--warmup", type=positive, default=4)
     parser.add_argument("--seconds", type=positive, default=8)
@@ -63,7 +63,7 @@ def main() -> None:
                 print(json.dumps({"row": row.__name__, "disk": disk, "system": system} | figures), flush=True)
             else:
                 text = ", ".join(f"{name}: {value:.{2 if value < 20 else 0}f}" for name, value in figures.items())
-                print(f"{row.__name__:17} {disk:5} {os.path.basename(system):14} {text}", flush=True)
+                print(f"{row.__name__:18} {disk:5} {os.path.basename(system):14} {text}", flush=True)
 
 
 if __name__ == "__main__":
