@@ -21,11 +21,11 @@ ottla_module(storage
         log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
     UNIT directory/interrupted_moves.cc
     UNIT directory/kept_folder.cc
-    UNIT move/log_move.cc move/move_count.cc
+    UNIT move/log_move.cc move/log_moves.cc move/move_count.cc
         upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
     UNIT upkeep/batch_filter.cc upkeep/cleaner_lease.cc upkeep/cleaner_pool.cc upkeep/cleaning.cc upkeep/cleaning_plan.cc
         upkeep/log_cleaner.cc upkeep/offset_map.cc
     UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc directory/found_logs.cc
-        directory/known_logs.cc directory/log_directory.cc directory/log_store.cc
+        directory/known_logs.cc directory/log_directory.cc directory/log_remover.cc directory/log_store.cc
         directory/meta_properties.cc directory/recovery.cc directory/recovery_apply.cc directory/replayed_file.cc
         directory/shard_directory.cc)

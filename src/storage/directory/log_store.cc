@@ -5,51 +5,23 @@
 
 #include <algorithm>
 #include <limits>
-#include <list>
 #include <map>
 
 #include "storage/directory/kept_folder.h"
+#include "storage/directory/log_remover.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/journal/shared_writer.h"
 #include "storage/load/log_load.h"
 #include "storage/log/log_erase.h"
-#include "storage/move/log_move.h"
+#include "storage/move/log_moves.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/upkeep/cleaner_pool.h"
 
 namespace ottla::storage {
 
-/// The logs that are set aside or restored together share their checkpoints.
-class SharedCheckpoint {
-public:
-    explicit SharedCheckpoint(ShardDirectory& directory)
-        : directory_(directory), lock_(directory.context().runtime(), 1) {}
-
-    /// The result of a checkpoint that began after the call.
-    Task<Status> run() {
-        const uint64_t seen = started_;
-        CO_TRY_STATUS(co_await lock_.take(1));
-        if (started_ == seen) {
-            ++started_;
-            result_ = co_await directory_.checkpointer().checkpoint(false);
-        }
-        const Status result = result_;
-        lock_.give_back(1);
-        co_return result;
-    }
-
-private:
-    ShardDirectory& directory_;
-    Budget lock_;
-    uint64_t started_ = 0;
-    Status result_;
-};
-
 struct StoreParts {
-    /// Freeing blocks can be slow, and more removals would delay commits on the device.
-    static constexpr int64_t kMaxFolderRemovals = 2;
     /// Each may scan a segment.
     static constexpr int64_t kMaxLoads = 16;
 
@@ -64,19 +36,10 @@ struct StoreParts {
     /// The store whose cleaner pool and shared writers all shards use.
     StoreParts* first = this;
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
-    std::map<std::string, SharedCheckpoint> shared_checkpoints;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
-    std::map<TopicPartition, std::unique_ptr<LogMove>> moves;
-    /// Of moves that ended without erasing: copies for the next start, and what a failed directory has.
-    std::vector<std::unique_ptr<Log>> rests;
-    /// Not served: while they are deleted, set aside or restored, or for good if that fails.
-    std::list<std::unique_ptr<Log>> discarded;
-    Event move_ended{ports.runtime};
+    LogMoves moves{ports.runtime};
+    LogRemover remover{ports, settings};
     Budget loads{ports.runtime, kMaxLoads};
-    Budget folder_removals{ports.runtime, kMaxFolderRemovals};
-    /// The node shuts down. This comes before `closing`.
-    bool is_stopping = false;
-    bool closing = false;
     /// What the logs ended at, after close.
     std::map<std::string, std::vector<LogCheckpoint>> closed;
 
@@ -92,12 +55,7 @@ struct StoreParts {
                                             FoundLog found,
                                             std::optional<LogConfig> config,
                                             std::optional<std::string> folder = {});
-    Task<Status> remove_folder(std::string path);
-    /// Whether an attempt met a full disk, and is to be repeated now.
-    Task<bool> should_retry(Status attempt);
-    Task<Status> prepare_to_keep(LogInstance& log, KeptLog kept);
     // These set the log aside as `kept`, or delete it. They reset `kept` if there is no space for it.
-    Task<Result<std::optional<std::string>>> erase(LogInstance& log, std::optional<KeptLog>& kept);
     Task<Status> remove(Log& log, std::optional<KeptLog>& kept);
     Task<Status> remove(FoundLog found, std::optional<KeptLog>& kept);
 };
@@ -148,17 +106,6 @@ std::unique_ptr<Log> make_log(LogIdentity identity,
     return std::make_unique<Log>(std::move(instance));
 }
 
-/// The root of one move.
-Task<> carry_out(StoreParts& store, LogMove& move) {
-    const Status how = co_await move.run();
-    const std::unique_ptr<LogMove> held =
-        std::move(store.moves.extract(move.log().name()).mapped());
-    if (auto rest = held->take_rest()) store.rests.push_back(std::move(rest));
-    const bool told = held->observer() != nullptr && !store.closing;
-    if (told) held->observer()->move_ended(held->log(), held->target(), how);
-    store.move_ended.notify_all();
-}
-
 }  // namespace
 
 Task<Result<std::unique_ptr<Log>>> StoreParts::load(ShardDirectory& host,
@@ -174,15 +121,6 @@ Task<Result<std::unique_ptr<Log>>> StoreParts::load(ShardDirectory& host,
     loads.give_back(1);
     CO_TRY_STATUS(loaded);
     co_return log;
-}
-
-Task<Status> StoreParts::remove_folder(std::string path) {
-    if (!folder_removals.try_take(1)) CO_TRY_STATUS(co_await folder_removals.take(1));
-    // Thousands of deletions may be queued, and the next start removes what they leave.
-    Status removed;
-    if (!is_stopping) removed = co_await remove_log_directory(ports.files, std::move(path));
-    folder_removals.give_back(1);
-    co_return removed;
 }
 
 LogStore::LogStore(Ports ports, StorageSettings settings, StoreObserver* observer)
@@ -230,7 +168,7 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
             std::make_unique<ShardDirectory>(shard, served, sharing, parts_->first->cleaner_pool);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
-        parts_->shared_checkpoints.try_emplace(served.path, opened);
+        parts_->remover.add_directory(opened);
         CO_TRY_STATUS(co_await opened.open());
     }
     co_return Status();
@@ -269,52 +207,11 @@ Result<Log*> LogStore::create_log(const NewLog& wanted) {
     return created;
 }
 
-Task<bool> StoreParts::should_retry(Status attempt) {
-    if (attempt || attempt.error().code != ErrorCode::no_space || is_stopping) co_return false;
-    (void)co_await ports.runtime.sleep_for(settings.disk_interval);
-    co_return true;
-}
-
-Task<Status> StoreParts::prepare_to_keep(LogInstance& log, KeptLog kept) {
-    const auto taken = co_await ports.files.status(kept_path(kept));
-    if (taken && kept.reason == KeepReason::unexplained)
-        co_return fail(ErrorCode::already_exists, kept_path(kept) + " already exists");
-    if (taken) CO_TRY_STATUS(co_await remove_kept_log(ports.files, kept));
-    CO_TRY_STATUS(co_await write_manifest(log, kept));
-    co_return co_await shared_checkpoints.at(kept.log_dir).run();
-}
-
-Task<Result<std::optional<std::string>>> StoreParts::erase(LogInstance& log,
-                                                           std::optional<KeptLog>& kept) {
-    while (kept) {
-        kept->log_dir = log.directory().path();
-        const Status ready = co_await prepare_to_keep(log, *kept);
-        CO_TRY_STATUS(log.state().usable());
-        if (ready) {
-            CO_TRY_STATUS(co_await erase_log(log, kept_folder_name(*kept)));
-            (void)co_await trim_kept_log(log, *kept);
-            co_return std::nullopt;
-        }
-        if (kept->reason == KeepReason::deleted) {
-            // A replay must not take the unsynced folder for a kept one.
-            const Status revoked =
-                co_await remove_manifest(ports.files, log.state().identity().path, kept->reason);
-            if (!revoked && revoked.error().code != ErrorCode::no_space)
-                co_return std::unexpected(revoked.error());
-            kept.reset();
-        } else {
-            const bool again = co_await should_retry(ready);
-            if (!again) co_return std::unexpected(ready.error());
-        }
-    }
-    co_return co_await erase_log(log);
-}
-
 Task<Status> StoreParts::remove(Log& log, std::optional<KeptLog>& kept) {
     const TopicPartition name = log.name();
     LogInstance& own = log.instance();
     CO_TRY_STATUS(own.state().usable());
-    for (const auto& rest : rests) {
+    for (const auto& rest : moves.rests()) {
         if (rest->name() != name || rest->instance().state().is_copy()) continue;
         // Without this one nothing would tell the next start that it is not the log.
         co_return fail(
@@ -322,10 +219,10 @@ Task<Status> StoreParts::remove(Log& log, std::optional<KeptLog>& kept) {
             fmt::format("{} was moved from {}, which failed before the old copy could be deleted",
                         own.state().identity().path, rest->log_dir()));
     }
-    CO_TRY(const auto gone, co_await erase(own, kept));
+    CO_TRY(const auto gone, co_await remover.erase(own, kept));
     logs.erase(name);
     if (!gone) co_return Status();
-    co_return co_await remove_folder(*gone);
+    co_return co_await remover.remove_folder(*gone);
 }
 
 Task<Status> StoreParts::remove(FoundLog found, std::optional<KeptLog>& kept) {
@@ -336,15 +233,7 @@ Task<Status> StoreParts::remove(FoundLog found, std::optional<KeptLog>& kept) {
         co_return fail(ErrorCode::already_exists, "its folder is in use");
     auto loading = load(*host, found, {});
     CO_TRY(std::unique_ptr<Log> log, co_await std::move(loading));
-    LogInstance& own = log->instance();
-    const auto place = discarded.insert(discarded.end(), std::move(log));
-    own.state().finish_loading();
-    host->add(own);
-    CO_TRY_STATUS(own.state().usable());
-    CO_TRY(const auto gone, co_await erase(own, kept));
-    discarded.erase(place);
-    if (!gone) co_return Status();
-    co_return co_await remove_folder(*gone);
+    co_return co_await remover.discard(*host, std::move(log), kept);
 }
 
 Task<Status> LogStore::delete_log(Log& log) {
@@ -373,8 +262,6 @@ Task<Result<KeptLog>> LogStore::set_aside(FoundLog found, KeptLog kept) {
     co_return *std::move(result);
 }
 
-/// The catalogue has the log before its folder has the name, so that no start takes the entry of an
-/// earlier log with that name for it.
 Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
     CO_TRY(ShardDirectory* const host, parts_->directory(kept.log_dir));
     if (host->context().error()) co_return std::unexpected(*host->context().error());
@@ -392,24 +279,11 @@ Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
     content.log.name = name;
     auto loading = parts_->load(*host, std::move(content.log), {}, kept_folder_name(kept));
     CO_TRY(std::unique_ptr<Log> loaded, co_await std::move(loading));
-    Log& log = *loaded;
-    const auto place = parts_->discarded.insert(parts_->discarded.end(), std::move(loaded));
-    log.instance().state().finish_loading();
-    log.instance().state().set_move_role(MoveRole::copy);
-    host->add(log.instance());
-    log.instance().files().folder().request_sync();
-    Status done;
-    for (bool again = true; again;) {
-        done = co_await parts_->shared_checkpoints.at(kept.log_dir).run();
-        again = co_await parts_->should_retry(done);
-    }
-    if (done) done = co_await rename_restored(log.instance(), kept.reason);
-    // The log stays loaded, so the caller must not try again.
-    if (!done) co_return fail(ErrorCode::kafka_storage_error, done.error().detail);
-    const bool is_new = parts_->logs.emplace(name, std::move(*place)).second;
+    auto restoring = parts_->remover.restore(*host, std::move(loaded), kept.reason);
+    CO_TRY(std::unique_ptr<Log> restored, co_await std::move(restoring));
+    const auto [at, is_new] = parts_->logs.emplace(name, std::move(restored));
     CHECK(is_new, "the caller has the name to itself");
-    parts_->discarded.erase(place);
-    co_return &log;
+    co_return at->second.get();
 }
 
 Log* LogStore::find(const TopicPartition& name) const {
@@ -433,8 +307,8 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
     TRY_STATUS(own.state().usable());
     TRY(ShardDirectory* const home, parts_->directory(wanted.log_dir));
     if (home->context().error()) return std::unexpected(*home->context().error());
-    if (parts_->closing) return fail(ErrorCode::cancelled, "the store is closing");
-    if (home == &own.host() || parts_->moves.contains(log.name())) {
+    if (parts_->moves.is_closed()) return fail(ErrorCode::cancelled, "the store is closing");
+    if (home == &own.host() || parts_->moves.find(log.name()) != nullptr) {
         return fail(ErrorCode::already_exists,
                     own.state().identity().path +
                         " is already in that log directory, or is already being moved");
@@ -453,10 +327,7 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
                  own.state().config(), *home,
                  std::min(own.state().segments().front()->base(), log.log_start()));
     copy->instance().state().set_move_role(MoveRole::copy);
-    auto made = std::make_unique<LogMove>(log, std::move(copy), std::move(wanted));
-    LogMove& move = *made;
-    parts_->moves.emplace(log.name(), std::move(made));
-    parts_->ports.runtime.spawn(carry_out(*parts_, move));
+    parts_->moves.start(std::make_unique<LogMove>(log, std::move(copy), std::move(wanted)));
     return {};
 }
 
@@ -477,23 +348,16 @@ Task<Status> LogStore::resume_move(Log& log,
 }
 
 std::optional<std::string> LogStore::moves_to(const TopicPartition& name) const {
-    const auto at = parts_->moves.find(name);
-    if (at == parts_->moves.end()) return std::nullopt;
-    return at->second->target();
+    const LogMove* const move = parts_->moves.find(name);
+    if (move == nullptr) return std::nullopt;
+    return move->target();
 }
 
 void LogStore::permit_swap(const TopicPartition& name) {
-    const auto at = parts_->moves.find(name);
-    if (at != parts_->moves.end()) at->second->permit_swap();
+    if (LogMove* const move = parts_->moves.find(name)) move->permit_swap();
 }
 
-Task<> LogStore::cancel_move(TopicPartition name) {
-    while (parts_->moves.contains(name)) {
-        parts_->moves.at(name)->stop(LogMove::Stop::cancel);
-        const Status woken = co_await parts_->move_ended.wait();
-        if (!woken) co_return;
-    }
-}
+Task<> LogStore::cancel_move(TopicPartition name) { return parts_->moves.cancel(std::move(name)); }
 
 std::vector<DirectoryActivity> LogStore::take_activity() {
     std::vector<DirectoryActivity> all;
@@ -523,8 +387,7 @@ std::vector<DirectoryUse> LogStore::uses(bool with_logs) const {
     for (const auto& [name, log] : parts_->logs) {
         if (log->instance().state().is_deleted()) continue;
         all[places.at(log->log_dir())].logs.push_back({name, log->size_bytes()});
-        const auto move = parts_->moves.find(name);
-        const Log* const copy = move == parts_->moves.end() ? nullptr : move->second->copy();
+        const Log* const copy = parts_->moves.copy_of(name);
         if (copy == nullptr) continue;
         const int64_t lag = std::max<int64_t>(log->log_end() - copy->log_end(), 0);
         all[places.at(copy->log_dir())].logs.push_back({name, copy->size_bytes(), lag, true});
@@ -537,23 +400,15 @@ bool LogStore::serves(const std::string& log_dir) const {
 }
 
 bool LogStore::has_room(const std::string& log_dir) const {
-    for (const auto& [name, move] : parts_->moves) {
-        if (move->holds() && move->holds_in() == log_dir) return false;
-    }
+    if (parts_->moves.holding_appends(log_dir) != nullptr) return false;
     const auto home = parts_->directory(log_dir);
     return !home || (*home)->space().has_room();
 }
 
 Task<> LogStore::wait_for_room(std::string log_dir) {
-    for (auto at = parts_->moves.begin(); at != parts_->moves.end();) {
-        LogMove& move = *at->second;
-        if (!move.holds() || move.holds_in() != log_dir) {
-            ++at;
-            continue;
-        }
-        const Status woken = co_await move.released().wait();
+    while (LogMove* const move = parts_->moves.holding_appends(log_dir)) {
+        const Status woken = co_await move->released().wait();
         if (!woken) co_return;
-        at = parts_->moves.begin();
     }
     const auto home = parts_->directory(log_dir);
     if (home) co_await (*home)->space().wait_for_room();
@@ -579,10 +434,9 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
     };
     for (auto& [name, log] : parts_->logs) {
         if (log->log_dir() == log_dir) all.push_back(checkpoint_of(log->instance()));
-        const auto move = parts_->moves.find(name);
-        if (move != parts_->moves.end()) note_copy(move->second->copy());
+        note_copy(parts_->moves.copy_of(name));
     }
-    for (const auto& rest : parts_->rests) note_copy(rest.get());
+    for (const auto& rest : parts_->moves.rests()) note_copy(rest.get());
     return all;
 }
 
@@ -592,17 +446,13 @@ void LogStore::take_offline(const std::string& log_dir, const Error& why) {
 }
 
 void LogStore::stop_waiting_for_space() {
-    parts_->is_stopping = true;
+    parts_->remover.stop_waiting_for_space();
     for (auto& [path, directory] : parts_->directories) directory->stop_waiting_for_space();
 }
 
 Task<Status> LogStore::close() {
-    parts_->closing = true;
     stop_waiting_for_space();
-    while (!parts_->moves.empty()) {
-        for (auto& [name, move] : parts_->moves) move->stop(LogMove::Stop::leave);
-        CO_TRY_STATUS(co_await parts_->move_ended.wait());
-    }
+    CO_TRY_STATUS(co_await parts_->moves.close());
     Status done;
     for (auto& [path, directory] : parts_->directories) {
         const Status closed = co_await directory->close();
@@ -611,8 +461,8 @@ Task<Status> LogStore::close() {
     }
     co_await parts_->shared_writers.close();
     parts_->logs.clear();
-    parts_->rests.clear();
-    parts_->discarded.clear();
+    parts_->moves.drop_rests();
+    parts_->remover.drop_logs();
     co_return done;
 }
 
