@@ -53,6 +53,8 @@ class ProcessStats {
 public:
     /// On the runtime's own thread.
     [[nodiscard]] virtual LoopStats loop_stats() const = 0;
+    /// LoopStats::busy alone, which is cheap enough for the data path.
+    [[nodiscard]] virtual Duration busy_time() const = 0;
     /// Zero for what the system does not report.
     [[nodiscard]] virtual ProcessUsage process_usage() const = 0;
     /// The space of a file system that is neither used nor available, which `df` leaves out. It may block.

@@ -4,7 +4,7 @@
 // is only asked, newer ones leave that to us. What the producer sends meanwhile waits behind it.
 //
 // One question for all partitions of a request on this shard, one producer's questions in order
-// (EnteringAppends).
+// (features/produce/append_queue.h).
 //
 // Implemented by features/transactions.
 #pragma once

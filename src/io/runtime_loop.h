@@ -54,6 +54,7 @@ public:
     Instant now() const override { return now_; }
     Instant precise_now() const override { return {Clock::now() - origin_}; }
     LoopStats loop_stats() const override;
+    Duration busy_time() const override { return stats_.busy; }
     ProcessUsage process_usage() const override;
     [[nodiscard]] uint64_t reserved_disk_bytes(const std::string& path) const override;
     std::pmr::memory_resource& pages() override { return pages_; }

@@ -8,8 +8,9 @@ ottla_module(storage
         segment/transaction_index.cc segment/trusted_bytes.cc
     UNIT journal/direct_group.cc journal/disk_room.cc journal/journal.cc journal/journal_files.cc
         journal/journal_format.cc journal/journal_replay.cc journal/pending_format.cc journal/pending_replay.cc
-        journal/pending_writer.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
-        journal/commit_sharer.cc journal/shared_format.cc journal/shared_writer.cc journal/write_path.cc
+        journal/pending_file.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
+        journal/chunk_pool.cc journal/early_copy.cc journal/shared_format.cc journal/shared_writer.cc
+    UNIT journal/backlog_detector.cc journal/commit_planner.cc journal/device_model.cc
     UNIT disk/offset_checkpoint.cc
         read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/log_view.cc
         read/mapped_read.cc read/segment_reader.cc

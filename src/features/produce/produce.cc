@@ -109,15 +109,10 @@ Produce::Produce(const Services& services,
       acknowledgements_(services, replicas.isolation()),
       pacing_(services),
       ignores_queued_(services.node.faults.planted("overtake-queued-batch")),
-      late_appends_(runtime()),
-      entering_appends_(runtime()),
+      queue_(runtime()),
       disk_times_(server::stage_histogram(services.metrics, "Produce", "disk")),
       replication_times_(server::stage_histogram(services.metrics, "Produce", "replication")) {
     frontend.add_apis(*this, server::produce_apis());
-}
-
-AppendOutcome Produce::append_now(AppendItem& item, const AppendOptions& options, WallTime now) {
-    return append_to(partitions_.find(item.key), item, options, now);
 }
 
 AppendOutcome Produce::append_to(replication::Partition* partition,
@@ -148,18 +143,45 @@ AppendOutcome Produce::append_to(replication::Partition* partition,
     return outcome;
 }
 
-Task<Status> Produce::append_late(LateAppends::Place place,
-                                  AppendItem& item,
-                                  AppendOptions options,
-                                  AppendOutcome& outcome) {
-    (void)co_await place.turn().take(1);
+std::optional<AppendQueue::Place> Produce::try_append(AppendItem& item,
+                                                      const AppendOptions& options,
+                                                      WallTime now,
+                                                      AppendOutcome& outcome) {
+    const AppendQueue::ClientPartition line{options.client, item.key};
+    replication::Partition* const partition = partitions_.find(item.key);
+    const storage::Log* const log =
+        partition != nullptr && item.records ? &partition->log() : nullptr;
+    const bool is_behind = !ignores_queued_ && queue_.has(line);
+    // Behind a batch that was not admitted, a small one must not use up what others may skip.
+    const bool is_throttled = is_behind && queue_.uses_admission(line);
+    if (log != nullptr && (is_throttled || !log->admission().try_enter(item.records->size()))) {
+        limits_.reached(Limit::journal);
+        return queue_.join(line, log);
+    }
+    if (is_behind) return queue_.join(line);
+    outcome = append_to(partition, item, options, now);
+    if (has_to_wait(outcome)) return queue_.join(line);
+    item.records.reset();  // The journal has its copy; the frame may go.
+    return std::nullopt;
+}
+
+Task<Status> Produce::append_queued(AppendQueue::Place queued,
+                                    AppendItem& item,
+                                    AppendOptions options,
+                                    AppendOutcome& outcome) {
+    AppendQueue::Place place = std::move(queued);  // A parameter would outlive the body.
+    const size_t bytes = item.records ? item.records->size() : 0;
+    co_await place.wait(bytes);
+    const auto append_now = [&] {
+        return append_to(partitions_.find(item.key), item, options, runtime().wall_time());
+    };
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
-    outcome = append_now(item, options, runtime().wall_time());
+    outcome = append_now();
     while (has_to_wait(outcome)) {
         if (item.check && item.check->is_undecided()) {
             const Status resolved = co_await item.check->resolve();
-            outcome = resolved ? append_now(item, options, runtime().wall_time())
-                               : refuse_unchecked(partitions_, item, resolved.error());
+            outcome =
+                resolved ? append_now() : refuse_unchecked(partitions_, item, resolved.error());
             continue;
         }
         replication::Partition* partition = partitions_.find(item.key);
@@ -172,10 +194,9 @@ Task<Status> Produce::append_late(LateAppends::Place place,
         const std::string directory = partition->log().log_dir();
         limits_.reached(Limit::journal);
         co_await store_.wait_for_room(directory);
-        outcome = append_now(item, options, runtime().wall_time());
+        outcome = append_now();
     }
     item.records.reset();
-    place.turn().give_back(1);
     co_return Status();
 }
 
@@ -186,8 +207,7 @@ bool Produce::enters_transaction(const AppendItem& item, const AppendOptions& op
     const BatchView batch(item.records->span());
     replication::Partition* partition = partitions_.find(item.key);
     return is_verified && partition != nullptr &&
-           (entering_appends_.has(batch.producer_id()) ||
-            partition->log().begins_transaction(batch));
+           (queue_.has(batch.producer_id()) || partition->log().begins_transaction(batch));
 }
 
 void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
@@ -201,37 +221,11 @@ void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
     entering.outcome = std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
-std::optional<QueuedAppends::Ticket> Produce::enqueue(replication::Partition* partition,
-                                                      const AppendItem& item,
-                                                      ClientKey client) {
-    if (!item.records) return std::nullopt;
-    const storage::Log* const log = partition == nullptr ? nullptr : &partition->log();
-    const bool is_first = ignores_queued_ || !queued_appends_.has(client, item.key);
-    if (is_first && (log == nullptr || log->admission().try_enter(item.records->size())))
-        return std::nullopt;
-    limits_.reached(Limit::journal);
-    return queued_appends_.join(client, item.key, log);
-}
-
-Task<Status> Produce::append_in_order(std::optional<QueuedAppends::Ticket> ticket,
-                                      AppendItem& item,
-                                      AppendOptions options,
-                                      AppendOutcome& outcome) {
-    if (ticket) co_await queued_appends_.wait(*ticket, item.records->size());
-    const bool queues = late_appends_.has(item.key);
-    if (!queues) outcome = append_now(item, options, runtime().wall_time());
-    if (queues || has_to_wait(outcome)) {
-        auto late = append_late(late_appends_.join(item.key), item, options, outcome);
-        (void)co_await std::move(late);
-    }
-    item.records.reset();
-    co_return Status();
-}
-
-Task<Status> Produce::append_entering(EnteringAppends::Place place,
+Task<Status> Produce::append_entering(AppendQueue::Place queued,
                                       std::vector<EnteringItem> entering,
                                       AppendOptions options) {
-    (void)co_await place.turn().take(1);
+    AppendQueue::Place place = std::move(queued);
+    co_await place.wait();
     const BatchView first(entering.front().item.records->span());
     const coordinator::ProducerIdentity producer{first.producer_id(), first.producer_epoch()};
     std::vector<PartitionKey> keys;
@@ -259,15 +253,13 @@ Task<Status> Produce::append_entering(EnteringAppends::Place place,
             const Offset log_start = partitions_.find(one.item.key)->log().log_start();
             one.outcome = std::unexpected(
                 replication::AppendRefusal{std::move(in_order).error(), {}, log_start});
-        } else {
-            const auto ticket = enqueue(partitions_.find(one.item.key), one.item, options.client);
-            auto appending = append_in_order(ticket, one.item, options, one.outcome);
+        } else if (auto next = try_append(one.item, options, runtime().wall_time(), one.outcome)) {
+            auto appending = append_queued(*std::move(next), one.item, options, one.outcome);
             (void)co_await std::move(appending);
         }
         one.item.records.reset();
     }
     end_admissions(partitions_, producer.id, admissions);
-    place.turn().give_back(1);
     co_return Status();
 }
 
@@ -299,26 +291,14 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
         AppendItem& item = items[i];
         if (enters_transaction(item, options)) {
             entering.push_back({item, outcomes[i]});
-            continue;
+        } else if (auto place = try_append(item, options, now, outcomes[i])) {
+            late.push_back(append_queued(*std::move(place), item, options, outcomes[i]));
         }
-        replication::Partition* const partition = partitions_.find(item.key);
-        if (const auto ticket = enqueue(partition, item, options.client)) {
-            late.push_back(append_in_order(ticket, item, options, outcomes[i]));
-            continue;
-        }
-        const bool queues = late_appends_.has(item.key);
-        if (!queues) outcomes[i] = append_to(partition, item, options, now);
-        if (queues || has_to_wait(outcomes[i])) {
-            late.push_back(append_late(late_appends_.join(item.key), item, options, outcomes[i]));
-            continue;
-        }
-        item.records.reset();  // The journal has its copy; the frame may go.
     }
     const bool calls_coordinator = !entering.empty();
     if (calls_coordinator) {
         const ProducerId producer = BatchView(entering.front().item.records->span()).producer_id();
-        late.push_back(
-            append_entering(entering_appends_.join(producer), std::move(entering), options));
+        late.push_back(append_entering(queue_.join(producer), std::move(entering), options));
     }
     if (!late.empty()) {
         auto all = when_all(runtime(), std::move(late));

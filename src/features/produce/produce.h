@@ -2,7 +2,7 @@
 // Produce: the feature that appends producers' batches. The handler runs on the shard of the connection
 // and sends each owning shard its partitions in one call, `append`.
 //
-// Invariant: the appends of one connection to a partition keep their order (queued_appends.h, then late_appends.h).
+// Invariant: the appends of one connection to a partition keep their order (append_queue.h).
 #pragma once
 
 #include <expected>
@@ -13,9 +13,8 @@
 #include "contracts/schema_validation.h"
 #include "contracts/transaction_entry.h"
 #include "features/produce/acknowledgements.h"
+#include "features/produce/append_queue.h"
 #include "features/produce/follower_pacing.h"
-#include "features/produce/late_appends.h"
-#include "features/produce/queued_appends.h"
 #include "ottla/metrics.h"
 #include "shard/feature.h"
 
@@ -70,28 +69,23 @@ private:
     };
 
     /// would_block if the log is not open yet, the journal is full or the schema check is undecided; nothing has happened then.
-    AppendOutcome append_now(AppendItem& item, const AppendOptions& options, WallTime now);
     AppendOutcome append_to(replication::Partition* partition,
                             AppendItem& item,
                             const AppendOptions& options,
                             WallTime now);
-    /// Nothing if the journal admits the batch at once.
-    std::optional<QueuedAppends::Ticket> enqueue(replication::Partition* partition,
-                                                 const AppendItem& item,
-                                                 ClientKey client);
-    /// Waits for the earlier appends to this partition, and then for the log, the journal and the schema registry.
-    Task<Status> append_late(LateAppends::Place place,
-                             AppendItem& item,
-                             AppendOptions options,
-                             AppendOutcome& outcome);
-    /// Waits for the admission of `ticket`, if any, and behind the late appends of its partition.
-    Task<Status> append_in_order(std::optional<QueuedAppends::Ticket> ticket,
-                                 AppendItem& item,
-                                 AppendOptions options,
-                                 AppendOutcome& outcome);
+    /// Sets `outcome` at once, or else returns the batch's place in the queue, for `append_queued`.
+    std::optional<AppendQueue::Place> try_append(AppendItem& item,
+                                                 const AppendOptions& options,
+                                                 WallTime now,
+                                                 AppendOutcome& outcome);
+    /// Waits in the queue, and then for the log, the journal's memory and the schema registry.
+    Task<Status> append_queued(AppendQueue::Place queued,
+                               AppendItem& item,
+                               AppendOptions options,
+                               AppendOutcome& outcome);
     [[nodiscard]] bool enters_transaction(const AppendItem& item,
                                           const AppendOptions& options) const;
-    Task<Status> append_entering(EnteringAppends::Place place,
+    Task<Status> append_entering(AppendQueue::Place queued,
                                  std::vector<EnteringItem> entering,
                                  AppendOptions options);
     void refuse_entry(const EnteringItem& entering, ErrorCode code) const;
@@ -111,9 +105,7 @@ private:
     Acknowledgements acknowledgements_;
     FollowerPacing pacing_;
     const bool ignores_queued_;
-    QueuedAppends queued_appends_;
-    LateAppends late_appends_;
-    EnteringAppends entering_appends_;
+    AppendQueue queue_;
     Histogram& disk_times_;
     Histogram& replication_times_;
 };

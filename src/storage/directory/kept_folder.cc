@@ -95,7 +95,7 @@ Task<Status> write_manifest(LogInstance& log, KeptLog kept) {
         log.state().configure(config);
     DirectorySpace& space = log.host().space();
     const bool is_durable =
-        co_await space.becomes_durable(log.directory().journal().newest_group());
+        co_await space.becomes_durable(log.directory().journal().progress().newest_group);
     CO_TRY_STATUS(log.state().usable());
     if (!is_durable) co_return std::unexpected(space.full_disk());
     CO_TRY_STATUS(co_await log.files().queue().take());

@@ -366,8 +366,8 @@ std::vector<DirectoryActivity> LogStore::take_activity() {
         if (context.error()) continue;
         DiskActivity activity = std::exchange(context.activity(), {});
         activity.add(parts_->shared_writers.take_activity(path));
-        activity.pending_since = context.journal().writing_since();
-        activity.work_bytes += context.journal().running_bytes();
+        activity.pending_since = context.journal().progress().writing_since;
+        activity.work_bytes += context.journal().planner().running_bytes();
         all.push_back({path, context.served().directory_id, activity});
     }
     return all;

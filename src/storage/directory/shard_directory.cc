@@ -44,7 +44,6 @@ Task<Status> ShardDirectory::begin_writing() {
     if (full && !waits_for_space_) {
         give_up_on_journal();  // The other shards' journals begin all the same.
     } else if (full) {
-        journal_stalled(opened.error());
         context_.runtime().spawn(begin_when_possible());
     }
     co_return Status();
@@ -76,7 +75,6 @@ Task<> ShardDirectory::begin_when_possible() {
             context_.fail_with(opened.error());
             co_return;
         }
-        journal_stalled(opened.error());
     }
 }
 
@@ -118,6 +116,7 @@ void ShardDirectory::on_failure(const Error& why) {
     context_.journal().fail_with(why);
     for (const uint64_t instance : logs_.instances()) logs_.find(instance)->report_failure(why);
     if (context_.observer() != nullptr) context_.observer()->directory_failed(context_.path(), why);
+    admission_.wake();
     flusher_.wake();
     context_.capacity_changed().notify_all();
     checkpoints_.hurry();
@@ -146,31 +145,28 @@ void ShardDirectory::remove(LogInstance& log) {
 // What its logs meet.
 
 void ShardDirectory::on_pressure() {
-    context_.journal().hurry(context_.journal().newest_group());
+    context_.journal().hurry(context_.journal().progress().newest_group);
     flusher_.press();
-    if (context_.journal().wants_checkpoint()) checkpoints_.hurry();
+    if (context_.journal().usage().wants_checkpoint) checkpoints_.hurry();
     space_.note_pressure();
 }
 
 // The journal's news.
 
-void ShardDirectory::entries_written(std::span<const GroupMark> marks) {
+void ShardDirectory::entries_copied(std::span<const GroupMark> marks, bool is_synced) {
     for (const GroupMark& mark : marks) {
         LogInstance* log = logs_.find(mark.instance);
         if (log == nullptr) continue;
         const bool relaxed = log->state().config().durability == Durability::relaxed;
-        if (relaxed || context_.settings().faults.planted("relax-whole-group"))
+        if (is_synced || relaxed || context_.settings().faults.planted("relax-whole-group"))
             log->state().advance_durable(mark.end);
     }
 }
 
-void ShardDirectory::entries_synced(std::span<const GroupMark> marks) {
-    for (const GroupMark& mark : marks) {
-        if (LogInstance* log = logs_.find(mark.instance)) log->state().advance_durable(mark.end);
-    }
-}
-
-void ShardDirectory::group_durable(const JournalGroup& group) {
+void ShardDirectory::group_durable(const JournalGroup& group, size_t bytes, Duration took) {
+    admission_.note_commit();
+    context_.activity().add_commit(bytes, took);
+    if (context_.observer() != nullptr) context_.observer()->journal_synced(bytes, took);
     checkpointer_.note_append();
     space_.journal_goes_on();
     const auto log_at = [&](size_t i) {
@@ -186,7 +182,7 @@ void ShardDirectory::group_durable(const JournalGroup& group) {
     }
     context_.capacity_changed().notify_all();
     flusher_.note_commit(group.end - group.begin);
-    if (context_.journal().wants_checkpoint()) checkpoints_.hurry();
+    if (context_.journal().usage().wants_checkpoint) checkpoints_.hurry();
 }
 
 void ShardDirectory::chunk_evicted(uint64_t instance, const Chunk& chunk) {
@@ -195,10 +191,10 @@ void ShardDirectory::chunk_evicted(uint64_t instance, const Chunk& chunk) {
 }
 
 /// Who waits for what is in doubt is told; it may become durable all the same, as after any error.
-void ShardDirectory::journal_stalled(const Error& why) {
+void ShardDirectory::journal_stalled(const Error& why, const std::set<uint64_t>& in_doubt) {
     space_.stall_journal(why);
     context_.capacity_changed().notify_all();
-    for (const uint64_t instance : context_.journal().in_doubt()) {
+    for (const uint64_t instance : in_doubt) {
         if (const LogInstance* log = logs_.find(instance)) log->report_stall(why);
     }
 }

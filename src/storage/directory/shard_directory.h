@@ -63,16 +63,12 @@ private:
         upkeep_.scrubber().note(instance, base);
     }
 
-    void entries_written(std::span<const GroupMark> marks) override;
-    void entries_synced(std::span<const GroupMark> marks) override;
-    void group_durable(const JournalGroup& group) override;
-    void group_took(size_t bytes, Duration took) override {
-        context_.activity().add_commit(bytes, took);
-        if (context_.observer() != nullptr) context_.observer()->journal_synced(bytes, took);
-    }
+    void entries_copied(std::span<const GroupMark> marks, bool is_synced) override;
+    void commit_began() override { admission_.wake(); }
+    void group_durable(const JournalGroup& group, size_t bytes, Duration took) override;
     void chunk_evicted(uint64_t instance, const Chunk& chunk) override;
     void journal_failed(const Error& why) override { context_.fail_with(why); }
-    void journal_stalled(const Error& why) override;
+    void journal_stalled(const Error& why, const std::set<uint64_t>& in_doubt) override;
 
     void start_workers();
     Task<> begin_when_possible();

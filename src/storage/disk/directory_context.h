@@ -66,6 +66,9 @@ public:
     [[nodiscard]] const std::string& path() const { return served_.path; }
     [[nodiscard]] DirectoryListener& listener() const { return listener_; }
     [[nodiscard]] Journal& journal() { return journal_; }
+    [[nodiscard]] bool has_backlog() const {
+        return journal_.planner().has_backlog(runtime().now());
+    }
     [[nodiscard]] Codecs& codecs() { return codecs_; }
     [[nodiscard]] OpenFiles& open_files() { return open_files_; }
     /// All bulk reads and writes are counted here, so that they are not taken for a slow disk.

@@ -60,7 +60,8 @@ DirectorySpace::Room DirectorySpace::admits(size_t bytes, uint64_t cost) {
 }
 
 bool DirectorySpace::admits_from_reserve(size_t bytes, uint64_t cost) {
-    return disk_.ask(cost) == DiskRoom::Answer::admitted && home_.journal().fits_reserve(bytes);
+    return disk_.ask(cost) == DiskRoom::Answer::admitted &&
+           home_.journal().fits(bytes, JournalShare::reserve);
 }
 
 void DirectorySpace::forget_refused() {
@@ -173,7 +174,7 @@ void DirectorySpace::refused(const Error& why) {
 
 Task<bool> DirectorySpace::becomes_durable(uint64_t group) {
     home_.journal().hurry(group);
-    while (home_.journal().durable_through() < group && !home_.error()) {
+    while (home_.journal().progress().durable_through < group && !home_.error()) {
         if (journal_stalled_) co_return false;
         const Status woken = co_await home_.capacity_changed().wait();
         if (!woken) co_return false;

@@ -13,7 +13,7 @@ CatalogueEntry basic_catalogue_entry(const LogState& log) {
     entry.high_watermark = log.ends().high_watermark();
     entry.cleaned = log.cleaned_end();
     entry.instance = log.identity().instance;
-    entry.group = log.directory().journal().newest_group();
+    entry.group = log.directory().journal().progress().newest_group;
     entry.complete = true;
     return entry;
 }

@@ -69,14 +69,14 @@ Task<> Checkpointer::run() {
         if (!appended_since_tick_ && queue_.empty()) journal.trim();
         read_cache_.drop_stale();
         appended_since_tick_ = false;
-        const bool full = journal.wants_full_flush();
+        const bool full = journal.usage().wants_full_flush;
         const uint64_t forgotten = forgotten_through_;
         const Status done = co_await checkpoint(full);
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         // Whoever is pressed asks for the next one at once: not on a full disk.
         if (!done) (void)co_await home_.rest(home_.settings().disk_interval);
         // Nor while a deletion, move or cleaning holds the journal back, which no checkpoint can change.
-        if (done && forgotten == forgotten_through_ && journal.wants_checkpoint())
+        if (done && forgotten == forgotten_through_ && journal.usage().wants_checkpoint)
             (void)co_await home_.rest(kBlockedRetryInterval, home_.capacity_changed());
         home_.capacity_changed().notify_all();
     }
@@ -90,13 +90,13 @@ Task<Status> Checkpointer::checkpoint(bool all) {
     if (all) flushed = co_await flush_all();
     Status done = flushed;
     if ((done || done.error().code == ErrorCode::no_space) && !home_.error()) {
-        const uint64_t through = journal.effects_done_through();
+        const uint64_t through = journal.progress().effects_done_through;
         // Whatever the journal forgets has to be in a catalogue, a deletion too.
         if (through != forgotten_through_) catalogue_outdated_ = true;
         done = co_await sync_dirty();
         if (done && catalogue_outdated_) done = co_await write_catalogue();
         const bool late = home_.settings().faults.planted("count-flushes-during-sync");
-        if (done) journal.synced_through(late ? journal.effects_done_through() : through);
+        if (done) journal.synced_through(late ? journal.progress().effects_done_through : through);
         if (done) forgotten_through_ = through;
     }
     if (!done && done.error().code == ErrorCode::no_space) {
@@ -114,7 +114,7 @@ Task<Status> Checkpointer::checkpoint(bool all) {
 Task<Status> Checkpointer::flush_all() {
     CHECK(turn_.free() == 0, "one checkpoint runs at a time");
     Journal& journal = home_.journal();
-    CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
+    CO_TRY_STATUS(co_await journal.wait_durable(journal.progress().newest_group));
     std::vector<uint64_t> instances;
     TimeSlice slice(home_.runtime());
     for (const uint64_t instance : logs_.instances()) {
@@ -195,8 +195,7 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     // Of many logs the file system writes everything in one sweep. Then each file is only asked
     // whether its bytes arrived, without a way to the disk; a second sweep takes the names.
     // Under a backlog each sync of a file takes long, and its log cannot write directly meanwhile.
-    const size_t max_logs =
-        home_.settings().sync_all_above / (home_.journal().has_backlog() ? 16 : 1);
+    const size_t max_logs = home_.settings().sync_all_above / (home_.has_backlog() ? 16 : 1);
     const bool sweep = found.logs > max_logs && space_.syncs_all_at_once();
     if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
     // A planted bug believes the sweep.
@@ -247,7 +246,7 @@ Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
 Task<Status> Checkpointer::write_catalogue() {
     catalogue_outdated_ = false;
     const Uuid& directory = home_.served().directory_id;
-    CatalogueWriter writer(directory, home_.journal().id());
+    CatalogueWriter writer(directory, home_.journal().progress().journal_id);
     TimeSlice slice(home_.runtime());
     InterimSnapshots snapshots;
     for (const uint64_t instance : logs_.instances()) {
@@ -258,7 +257,7 @@ Task<Status> Checkpointer::write_catalogue() {
         if (slice.is_over() || took_snapshot) co_await slice.yield();
     }
     Buffer bytes = writer.finish();
-    const bool durable = co_await space_.becomes_durable(home_.journal().newest_group());
+    const bool durable = co_await space_.becomes_durable(home_.journal().progress().newest_group);
     if (!durable) bytes = co_await basic_catalogue();  // A full disk.
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
@@ -272,7 +271,7 @@ Task<Status> Checkpointer::write_catalogue() {
 /// Without pictures it is true whatever the journal loses.
 Task<Buffer> Checkpointer::basic_catalogue() const {
     TimeSlice slice(home_.runtime());
-    CatalogueWriter writer(home_.served().directory_id, home_.journal().id());
+    CatalogueWriter writer(home_.served().directory_id, home_.journal().progress().journal_id);
     for (const uint64_t instance : logs_.instances()) {
         if (slice.is_over()) co_await slice.yield();
         if (logs_.find(instance) == nullptr) continue;

@@ -48,7 +48,7 @@ bool DirectSegment::expects_write() const {
 bool DirectSegment::should_trim() const {
     return is_open() && open_->segment == log_.segments().back() &&
            open_->segment->file().has_tail() && !log_.config().preallocate &&
-           is_idle_for(log_.directory().journal().has_backlog() ? kCloseAfter : kTrimAfter);
+           is_idle_for(log_.directory().has_backlog() ? kCloseAfter : kTrimAfter);
 }
 
 bool DirectSegment::should_close() const {
@@ -68,7 +68,7 @@ void DirectSegment::announce(uint64_t file) {
     if (!is_open() || log_.is_deleted() || open_->announced_file >= file) return;
     if (log_.directory().settings().faults.planted("direct-write-unannounced")) return;
     // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
-    if (!log_.directory().journal().fits_reserve(0)) return;
+    if (!log_.directory().journal().fits(0, JournalShare::reserve)) return;
     const JournalGroup& group = log_.add_entry(EntryKind::intent, log_.ends().end());
     open_->announced_file = group.file_sequence;
     open_->announced_group = group.sequence;

@@ -18,17 +18,15 @@ constexpr size_t kMaxBacklogGroups = 16;
 
 }  // namespace
 
-std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t durable_file) {
+std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group,
+                                           uint64_t durable_file,
+                                           std::optional<size_t> min_run_bytes) {
     CHECK(chosen_.empty(), "the previous group is finished");
-    const StorageSettings& settings = directory_.settings();
-    if (!settings.direct_write_min_bytes || directory_.is_ending()) return {};
-    const Journal& journal = directory_.journal();
-    const bool is_wanted = !settings.follows_device || journal.has_backlog() ||
-                           (group.has_relaxed && !group.has_synced);
+    if (directory_.is_ending()) return {};
     group_ = &group;
     for (const GroupMark& mark : group.marks) {
-        if (!is_wanted || group.is_shared) break;
-        if (mark.bytes < journal.min_run_bytes()) continue;
+        if (!min_run_bytes) break;
+        if (mark.bytes < *min_run_bytes) continue;
         LogFiles* const log = logs_.find(mark.instance);
         if (log != nullptr) consider(*log, mark, durable_file);
     }
@@ -53,7 +51,7 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
     const bool is_recurring = log.direct().note_large_group();
     log.direct().note_covers_backlog(false);
     if (!log.direct().is_ready() || !log.state().effects().empty()) {
-        if (is_recurring || directory_.journal().has_backlog()) request_preparation(log);
+        if (is_recurring || directory_.has_backlog()) request_preparation(log);
         return;
     }
     const std::optional<FlushRun> run = log.state().flush().run_through(*group_);

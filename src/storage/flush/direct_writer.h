@@ -2,8 +2,8 @@
 // DirectWriter: chooses the logs of a journal group whose batches go straight to their segments, and writes them
 // while the journal writes the rest (docs/adr/0107). Such batches reach the disk once.
 //
-// While the device has a backlog, or nobody waits for the commit, a log is chosen if it brings enough bytes, its lane
-// is free, and its files lag by only a few groups.
+// The planner (journal/commit_planner.h) says how many bytes a log needs for that. Such a log is chosen if its lane is
+// free, and its files lag by only a few groups.
 // Any other log's batches go into the journal, so this never waits for a lane; it
 // asks the flusher to get the log ready for a later group.
 //
@@ -26,7 +26,9 @@ public:
     DirectWriter(DirectoryContext& directory, LogRegistry<LogFiles>& logs, Flusher& flusher)
         : directory_(directory), logs_(logs), flusher_(flusher) {}
 
-    std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) override;
+    std::vector<DirectRun> begin(const JournalGroup& group,
+                                 uint64_t durable_file,
+                                 std::optional<size_t> min_run_bytes) override;
     Task<Status> write() override;
     void finish(bool is_durable) override;
 

@@ -13,7 +13,8 @@ namespace {
 /// Then `note_work` is still to be called for it.
 bool has_uncommitted(const LogFiles& log) {
     return !log.state().space().is_journal_stalled() &&
-           log.state().marked_group() > log.state().directory().journal().durable_through();
+           log.state().marked_group() >
+               log.state().directory().journal().progress().durable_through;
 }
 
 }  // namespace
@@ -33,9 +34,9 @@ void Flusher::press() {
 }
 
 bool Flusher::is_pressed() const {
-    const Journal& journal = home_.journal();
-    return pressed_ || journal.undone_bytes() * 2 > home_.settings().chunk_budget_bytes ||
-           journal.wants_full_flush();
+    if (pressed_) return true;
+    const JournalUsage usage = home_.journal().usage();
+    return usage.undone_bytes * 2 > home_.settings().chunk_budget_bytes || usage.wants_full_flush;
 }
 
 /// Every queued log is flushed once while this much is committed: just below what `is_pressed`.
@@ -43,7 +44,7 @@ uint64_t Flusher::round_bytes() const { return home_.settings().chunk_budget_byt
 
 void Flusher::note_commit(size_t bytes) {
     piece_debt_ -= std::min(piece_debt_, bytes);
-    const bool is_filling = home_.journal().undone_bytes() * 4 > round_bytes() * 3;
+    const bool is_filling = home_.journal().usage().undone_bytes * 4 > round_bytes() * 3;
     credit_ = is_filling ? credit_ + bytes * queue_.size() : 0;
     if (credit_ >= round_bytes() || is_pressed()) wake();
 }

@@ -118,7 +118,7 @@ Task<Status> LogFolder::write_epochs() {
     Buffer text = Buffer::copy_of(log_.epochs().table().checkpoint());
     // What a crash may still take back, a truncation say, is not for the file.
     const bool durable =
-        co_await log_.space().becomes_durable(log_.directory().journal().newest_group());
+        co_await log_.space().becomes_durable(log_.directory().journal().progress().newest_group);
     if (!durable) {
         log_.epoch_file().file_outdated();
         request_sync();

@@ -15,7 +15,7 @@ LogLane::LogLane(LogState& log, LogFolder& folder)
 
 bool LogLane::has_work(size_t least) const {
     if (!log_.effects().empty())
-        return log_.effects().is_due(log_.directory().journal().durable_through());
+        return log_.effects().is_due(log_.directory().journal().progress().durable_through);
     return log_.flush().has_work(least, log_.ends().durable());
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -26,7 +27,10 @@ struct DirectRun {
 class DirectWrites {
 public:
     /// `durable_file`: the sequence of the journal file that holds the group before this one.
-    virtual std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) = 0;
+    /// Only logs with `min_run_bytes` in the group may be chosen, and none if that has no value.
+    virtual std::vector<DirectRun> begin(const JournalGroup& group,
+                                         uint64_t durable_file,
+                                         std::optional<size_t> min_run_bytes) = 0;
     /// Writes and syncs the runs. After no_space the journal takes the batches itself;
     /// any other error is final.
     virtual Task<Status> write() = 0;

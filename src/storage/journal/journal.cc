@@ -4,37 +4,29 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
-#include <set>
 
-#include "storage/journal/commit_delay.h"
 #include "storage/journal/journal_replay.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
 namespace {
-/// Blocks kept for the next chunk; more go back to the heap.
-constexpr size_t kSpareBlocks = 4;
-
 constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself = true};
 
-/// From a huge page, a write is one piece for the disk instead of one for each block. But a new huge
-/// page can stall a virtual machine for milliseconds. So a journal takes them only after a quick
-/// series of large groups, and then reuses them until it is idle.
-bool is_followed_by_huge_page(const Chunk& last, Instant now) {
-    constexpr size_t kLargeGroupBytes = 3 * kJournalBlockBytes;
-    constexpr Duration kMaxFillTime = std::chrono::milliseconds(250);
-    return last.capacity >= kHugePageBytes ||
-           (now - last.begun <= kMaxFillTime && last.used >= last.groups.size() * kLargeGroupBytes);
-}
+// These are parts of the journal's limit.
+/// A checkpoint begins here, so that it ends before appends have to wait.
+constexpr double kCheckpointAt = 0.75;
+/// With so much unflushed, a checkpoint alone would free too little.
+constexpr double kMaxUnflushed = 0.25;
+/// From here on there is no time for a second checkpoint.
+constexpr double kFullFlushAt = 15.0 / 16;
 
-/// A group ends with its chunk. A rest that is much smaller than the groups before it would cost a commit of its own.
-bool takes_next_group(const Chunk& chunk, size_t entry_bytes) {
-    const size_t rest = chunk.capacity - chunk.used;
-    return rest >= kGroupHeaderBytes + entry_bytes && rest * 3 * chunk.groups.size() >= chunk.used;
-}
+/// A declaration has the names of a topic and of a folder, each of up to 255 bytes.
+constexpr size_t kMaxDeclarationBytes = 1024;
 
 /// Of a batch; a declaration may come with it.
-size_t entry_size(size_t batch_bytes) { return kAppendHeaderBytes + batch_bytes + 1024; }
+size_t entry_size(size_t batch_bytes) {
+    return kAppendHeaderBytes + batch_bytes + kMaxDeclarationBytes;
+}
 
 /// Zeros up to the next whole block; returns where that is.
 size_t pad_to_block(std::byte* group, size_t size) {
@@ -51,28 +43,29 @@ Journal::Journal(Runtime& runtime,
                  JournalListener& listener,
                  DirectWrites& direct)
     : runtime_(runtime),
+      process_(process_stats(runtime)),
       file_system_(files),
       identity_(std::move(identity)),
       settings_(settings),
       listener_(listener),
       direct_(direct),
       files_(runtime, files, identity_.directory, settings),
-      id_(runtime.random()),
-      pending_(runtime,
-               files,
-               join_path(identity_.directory, pending_file_name(runtime.shard())),
-               id_,
-               settings,
-               *this),
-      sharer_(runtime, identity_.shared_writers, identity_.directory, id_, settings, *this),
-      window_(settings.commit_window_bytes.value_or(settings.chunk_bytes / 4),
-              settings.commit_window_bytes.value_or(settings.chunk_bytes)),
+      progress_{.journal_id = runtime.random()},
+      chunks_(runtime, files, settings, listener),
+      planner_(settings),
+      pending_file_(
+          files, join_path(identity_.directory, pending_file_name(runtime.shard())), settings),
+      shared_commits_(runtime, identity_.shared_writers, identity_.directory, progress_.journal_id),
+      relaxed_copy_(runtime, settings, progress_.journal_id, *this, pending_file_),
+      shared_copy_(runtime, settings, progress_.journal_id, *this, shared_commits_),
       wake_(runtime),
-      progress_(runtime),
-      commit_changed_(runtime) {}
+      progressed_(runtime) {}
 
 Task<Status> Journal::open() {
-    CO_TRY_STATUS(co_await files_.open());
+    const Status opened = co_await files_.open();
+    if (!opened && opened.error().code == ErrorCode::no_space && patient_ && !error_)
+        report_stall(opened.error());
+    CO_TRY_STATUS(opened);
     running_ = true;
     runtime_.spawn(run());
     co_return Status();
@@ -82,60 +75,40 @@ Task<Status> Journal::close() {
     closing_ = true;
     wake_.notify_all();
     while (running_) {
-        const Status woken = co_await progress_.wait();
+        const Status woken = co_await progressed_.wait();
         if (!woken) break;
     }
-    co_await pending_.stop();
-    co_await sharer_.stop();
+    co_await relaxed_copy_.stop();
+    pending_file_.close();
+    co_await shared_copy_.stop();
     co_await files_.stop();
     if (error_) co_return std::unexpected(*error_);
     // Whatever of the files a crash leaves from here on, replay will not take it.
-    CO_TRY_STATUS(
-        co_await retire_journal(file_system_, identity_.directory, runtime_.shard(), id_));
-    CO_TRY_STATUS(co_await pending_.remove());
+    CO_TRY_STATUS(co_await retire_journal(file_system_, identity_.directory, runtime_.shard(),
+                                          progress_.journal_id));
+    CO_TRY_STATUS(co_await pending_file_.remove());
     co_return co_await files_.remove_all();
 }
 
 // Memory.
 
-size_t Journal::chunk_size_for(size_t entry_bytes) const {
-    const bool is_busy =
-        !chunks_.empty() && is_followed_by_huge_page(*chunks_.back(), runtime_.now());
-    size_t usual = settings_.chunk_bytes;
-    if (usual == kHugePageBytes && !is_busy) usual /= 2;
-    return std::max(usual, round_up_to_block(kGroupHeaderBytes + entry_bytes));
+bool Journal::fits(size_t bytes, JournalShare share) {
+    const bool fits = has_capacity(bytes, share);
+    if (!fits) planner_.note_refusal();
+    return fits;
 }
 
-bool Journal::may_evict_front() const {
-    if (chunks_.empty()) return false;
-    const Chunk& front = *chunks_.front();
-    return (open_ == nullptr || open_->chunk != &front) && front.is_done();
-}
-
-bool Journal::fits(size_t bytes) { return fits_within(bytes, 0); }
-
-bool Journal::fits_reserve(size_t bytes) {
+bool Journal::has_capacity(size_t bytes, JournalShare share) {
     const size_t reserve = settings_.chunk_budget_bytes / 2;
-    if (reserve_bytes_ != 0 && reserve_bytes_ + bytes > reserve) return false;
-    return fits_within(bytes, std::max(reserve, chunk_size_for(entry_size(bytes))));
-}
-
-void Journal::charge_reserve(JournalGroup& group, size_t bytes) {
-    group.reserve_bytes += bytes;
-    reserve_bytes_ += bytes;
-}
-
-bool Journal::fits_within(size_t bytes, size_t extra_memory) {
+    const bool is_reserved = share == JournalShare::reserve;
+    if (is_reserved && reserve_bytes_ != 0 && reserve_bytes_ + bytes > reserve) return false;
     if (error_) return false;
     if (live_bytes() >= settings_.journal_limit_bytes) return false;
     const size_t entry = entry_size(bytes);
     if (!has_file_for(entry)) return false;
     if (open_ != nullptr && open_->chunk->capacity - open_->end >= entry) return true;
-    const size_t wanted = chunk_size_for(entry);
-    const size_t budget = settings_.chunk_budget_bytes;
-    while (memory_bytes_ + wanted > budget && may_evict_front()) evict_front();
-    if (memory_bytes_ + wanted <= budget + extra_memory || chunks_.empty()) return true;
-    return chunks_.size() == 1 && chunks_.back()->is_done() && open_ == nullptr;
+    const size_t extra = is_reserved ? std::max(reserve, chunks_.chunk_size_for(entry)) : 0;
+    return chunks_.can_add_chunk(entry, extra);
 }
 
 bool Journal::has_file_for(size_t entry_bytes) const {
@@ -152,57 +125,29 @@ bool Journal::has_file_for(size_t entry_bytes) const {
     return files_.can_take(sequence, end, synced_through_);
 }
 
-bool Journal::wants_checkpoint() const {
-    return live_bytes() * 4 > settings_.journal_limit_bytes * 3 || !has_file_for(entry_size(0));
+uint64_t Journal::live_bytes() const {
+    // Bytes that were written directly count half: a restart reads them, but does not write them.
+    return files_.live_bytes_from(synced_through_ + 1) + direct_bytes_ / 2;
 }
 
-bool Journal::wants_full_flush() const {
-    if (!wants_checkpoint()) return false;
-    const uint64_t limit = settings_.journal_limit_bytes;
-    return undone_bytes_ * 4 > limit || live_bytes() * 16 > limit * 15 ||
-           !has_file_for(entry_size(0));
-}
-
-std::vector<uint64_t> Journal::in_doubt() const {
-    std::set<uint64_t> instances;
-    for (const JournalGroup* group : unwritten_) {
-        for (const GroupMark& mark : group->marks) instances.insert(mark.instance);
-    }
-    return {instances.begin(), instances.end()};
-}
-
-Chunk& Journal::add_chunk(size_t at_least) {
-    auto chunk = std::make_unique<Chunk>();
-    std::erase_if(spare_, [&](const BlockRef& block) {
-        return block->capacity() < at_least && at_least <= settings_.chunk_bytes;
-    });
-    if (!spare_.empty() && spare_.back()->capacity() >= at_least) {
-        chunk->block = std::move(spare_.back());
-        spare_.pop_back();
-    } else {
-        chunk->block = file_system_.write_block(at_least);
-    }
-    chunk->capacity = chunk->block->capacity();
-    chunk->begun = runtime_.now();
-    memory_bytes_ += chunk->capacity;
-    chunks_.push_back(std::move(chunk));
-    return *chunks_.back();
-}
-
-void Journal::evict_front() {
-    Chunk& chunk = *chunks_.front();
-    for (const auto& group : chunk.groups) {
-        for (const GroupMark& mark : group->marks) listener_.chunk_evicted(mark.instance, chunk);
-    }
-    memory_bytes_ -= chunk.capacity;
-    const bool reusable = chunk.capacity <= settings_.chunk_bytes && !chunk.block->is_shared();
-    if (reusable && spare_.size() < kSpareBlocks) spare_.push_back(std::move(chunk.block));
-    chunks_.pop_front();
+JournalUsage Journal::usage() const {
+    const uint64_t live = live_bytes();
+    const auto exceeds = [this](uint64_t bytes, double part) {
+        return static_cast<double>(bytes) >
+               part * static_cast<double>(settings_.journal_limit_bytes);
+    };
+    const bool lacks_file = !has_file_for(entry_size(0));
+    const bool is_filling = exceeds(live, kCheckpointAt);
+    const bool is_behind = exceeds(undone_bytes_, kMaxUnflushed) || exceeds(live, kFullFlushAt);
+    return {.memory_bytes = chunks_.memory_bytes(),
+            .undone_bytes = undone_bytes_,
+            .live_bytes = live,
+            .wants_checkpoint = lacks_file || is_filling,
+            .wants_full_flush = lacks_file || (is_filling && is_behind)};
 }
 
 void Journal::trim() {
-    while (may_evict_front()) evict_front();
-    spare_ = {};
+    chunks_.trim();
     image_ = {};
 }
 
@@ -215,7 +160,7 @@ JournalGroup& Journal::begin_group(Chunk& chunk) {
         plan_position_ = 0;
     }
     auto group = std::make_unique<JournalGroup>();
-    group->sequence = next_sequence_++;
+    group->sequence = ++progress_.newest_group;
     group->file_sequence = plan_file_;
     group->file_position = plan_position_;
     group->chunk = &chunk;
@@ -223,7 +168,6 @@ JournalGroup& Journal::begin_group(Chunk& chunk) {
     group->end = chunk.used + kGroupHeaderBytes;
     open_ = group.get();
     chunk.groups.push_back(std::move(group));
-    if (unwritten_.empty()) progress_time_ = runtime_.now();
     unwritten_.push_back(open_);
     undone_.push_back(open_);
     wake_.notify_all();
@@ -235,11 +179,7 @@ JournalGroup& Journal::open_group(size_t entry_bytes) {
         if (open_->chunk->capacity - open_->end >= entry_bytes) return *open_;
         seal(*open_);
     }
-    Chunk* chunk = chunks_.empty() ? nullptr : chunks_.back().get();
-    if (chunk == nullptr || !takes_next_group(*chunk, std::max(entry_bytes, expected_bytes_))) {
-        chunk = &add_chunk(chunk_size_for(entry_bytes));
-    }
-    return begin_group(*chunk);
+    return begin_group(chunks_.chunk_for_group(entry_bytes, expected_bytes_));
 }
 
 uint64_t Journal::file_of_next(size_t bytes) { return open_group(bytes).file_sequence; }
@@ -247,14 +187,15 @@ uint64_t Journal::file_of_next(size_t bytes) { return open_group(bytes).file_seq
 std::byte* Journal::extend(JournalGroup& group, size_t bytes) {
     std::byte* at = group.chunk->block->data() + group.end;
     group.end += bytes;
-    waiting_bytes_ += bytes;
+    planner_.note_entry(bytes, runtime_.now());
     return at;
 }
 
 Journal::Place Journal::add_append(uint64_t instance,
                                    Offset segment_base,
                                    uint64_t position,
-                                   size_t batch_bytes) {
+                                   JournalAppend append) {
+    const size_t batch_bytes = append.bytes;
     JournalGroup& group = open_group(kAppendHeaderBytes + batch_bytes);
     std::byte* head = extend(group, kAppendHeaderBytes);
     write_append_header(std::span<std::byte, kAppendHeaderBytes>(head, kAppendHeaderBytes),
@@ -264,6 +205,12 @@ Journal::Place Journal::add_append(uint64_t instance,
     place.offset_in_chunk = static_cast<uint32_t>(group.end);
     place.batch = {extend(group, batch_bytes), batch_bytes};
     ++group.pending_effects;
+    if (append.share == JournalShare::reserve) {
+        group.reserve_bytes += batch_bytes;
+        reserve_bytes_ += batch_bytes;
+    }
+    if (append.is_replicated) group.has_replicated = true;
+    route(group, append);
     return place;
 }
 
@@ -279,24 +226,23 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
     return group;
 }
 
-void Journal::note_append(JournalGroup& group, size_t bytes, Durability durability) {
-    if (durability == Durability::relaxed) {
+void Journal::route(JournalGroup& group, const JournalAppend& append) {
+    bool is_copied = false;
+    if (append.durability == Durability::relaxed) {
+        // The first relaxed batch brings the group's commit forward.
         if (!std::exchange(group.has_relaxed, true)) wake_.notify_all();
-        pending_.request(group);
+        is_copied = relaxed_copy_.request(group);
     } else {
         group.has_synced = true;
-        if (!sharer_.request(group, bytes, latency())) group.is_urgent = true;
-        if (bytes <= max_small_bytes()) window_.note_small_write();
+        planner_.note_synced_append(append.bytes, runtime_.now());
+        is_copied = planner_.shares_commits() && shared_copy_.request(group);
     }
-    if (!may_defer(group)) wake_.notify_all();
+    if (!is_copied) group.is_urgent = true;
+    if (planner_.commit_time(group) <= runtime_.now()) wake_.notify_all();
 }
 
-void Journal::entries_written(std::span<const GroupMark> marks) {
-    if (!error_) listener_.entries_written(marks);
-}
-
-void Journal::entries_synced(std::span<const GroupMark> marks) {
-    if (!error_) listener_.entries_synced(marks);
+void Journal::entries_copied(std::span<const GroupMark> marks, bool is_synced) {
+    if (!error_) listener_.entries_copied(marks, is_synced);
 }
 
 void Journal::expect(size_t bytes) {
@@ -309,8 +255,8 @@ void Journal::hurry(uint64_t group) {
 }
 
 void Journal::lower_marks(uint64_t instance, Offset end) {
-    pending_.lower_marks(instance, end);
-    sharer_.lower_marks(instance, end);
+    relaxed_copy_.lower_marks(instance, end);
+    shared_copy_.lower_marks(instance, end);
     for (JournalGroup* group : unwritten_) storage::lower_marks(group->marks, instance, end);
 }
 
@@ -322,7 +268,7 @@ void Journal::effect_done(JournalGroup& group) {
 
 void Journal::advance_done() {
     while (!undone_.empty() && undone_.front()->is_done()) {
-        done_through_ = undone_.front()->sequence;
+        progress_.effects_done_through = undone_.front()->sequence;
         undone_bytes_ -= undone_.front()->end - undone_.front()->begin;
         reserve_bytes_ -= undone_.front()->reserve_bytes;
         undone_.pop_front();
@@ -353,9 +299,9 @@ void Journal::seal(JournalGroup& group) {
 
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
-    if (group.has_local_start || pending_.is_started()) header.version = kUnsharedJournalVersion;
-    if (sharer_.is_open()) header.version = kSharedJournalVersion;
-    header.journal_id = id_;
+    if (group.has_local_start || relaxed_copy_.is_open()) header.version = kUnsharedJournalVersion;
+    if (shared_copy_.is_open()) header.version = kSharedJournalVersion;
+    header.journal_id = progress_.journal_id;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;
     header.previous_crc = previous_crc_;
@@ -366,19 +312,10 @@ GroupHeader Journal::header_of(JournalGroup& group) const {
     return header;
 }
 
-bool Journal::may_defer(const JournalGroup& group) const {
-    return !group.is_urgent && !group.sealed && waiting_bytes_ < window_.bytes() &&
-           (!group.has_relaxed || pending_.is_keeping_up()) && !closing_ && !error_;
-}
-
-Task<> Journal::defer(const JournalGroup& group) {
-    while (may_defer(group)) {
-        const Instant due =
-            progress_time_ + (group.has_relaxed ? relaxed_commit_interval(waiting_bytes_)
-                                                : shared_commit_interval(latency()));
-        if (runtime_.now() >= due) break;
+Task<> Journal::wait_until_due(const JournalGroup& group) {
+    while (!closing_ && !error_ && runtime_.now() < planner_.commit_time(group)) {
         auto woken = wake_.wait();
-        auto timeout = runtime_.sleep_until(due);
+        auto timeout = runtime_.sleep_until(planner_.commit_time(group));
         co_await when_any(woken, timeout);
     }
 }
@@ -392,14 +329,13 @@ Task<> Journal::run() {
             continue;
         }
         JournalGroup& group = *unwritten_.front();
-        if (may_defer(group)) co_await defer(group);
+        if (runtime_.now() < planner_.commit_time(group)) co_await wait_until_due(group);
         while (expected_bytes_ != 0 && !group.sealed) (void)co_await wake_.wait();
         if (error_) break;
         if (!group.sealed) seal(group);
-        const Instant begun = progress_time_ = runtime_.now();
-        running_bytes_ = group.entry_bytes();
-        waiting_bytes_ -= running_bytes_;
-        commit_changed_.notify_all();
+        planner_.begin_commit(group.entry_bytes(), runtime_.now());
+        listener_.commit_began();
+        const Duration busy_before = shard_busy_time();
         bool is_direct = false;
         const Result<size_t> written = co_await commit(group, is_direct);
         if (!written) fail_with(written.error());
@@ -407,41 +343,40 @@ Task<> Journal::run() {
             if (is_direct) direct_.finish(false);
             break;
         }
-        unwritten_.pop_front();
-        group.durable = true;
-        durable_through_ = group.sequence;
-        durable_file_ = group.file_sequence;
-        note_saved(group, group.end - group.begin - *written);
-        if (is_direct) direct_.finish(true);
-        files_.needed_from(group.oldest_needed);
-        const Duration took = runtime_.now() - begun;
-        const Duration delay = group.has_replicated ? commit_delay(took) : Duration();
-        note_duration(group, *written, took);
-        commit_changed_.notify_all();
-        pending_.note_commit();
-        sharer_.note_commit(group);
-        listener_.group_took(*written, took);
-        listener_.group_durable(group);
-        advance_done();
-        progress_.notify_all();
+        const bool has_replicated = group.has_replicated;
+        finish_commit(group, *written, is_direct, shard_busy_time() - busy_before);
+        const Duration pause = has_replicated ? planner_.follower_pause() : Duration();
         const bool next_can_grow = !unwritten_.empty() && !unwritten_.front()->sealed;
-        if (delay > Duration() && next_can_grow) (void)co_await runtime_.sleep_for(delay);
+        if (pause > Duration() && next_can_grow) (void)co_await runtime_.sleep_for(pause);
     }
     running_ = false;
-    progress_.notify_all();
+    progressed_.notify_all();
 }
 
-void Journal::note_duration(const JournalGroup& group, size_t written, Duration took) {
-    const WritePath::Commit commit{
-        .bytes = std::exchange(running_bytes_, 0),
-        .direct_bytes = group.end - group.begin - written,
-        .took = took,
-        .is_full = group.entry_bytes() + waiting_bytes_ >= window_.bytes() / 4 * 3,
-        .is_zeroed = files_.is_in_zeroed_file()};
-    last_commit_time_ = took;
-    window_.note_commit(commit.bytes, took, commit.direct_bytes > 0);
-    path_.note_commit(commit, runtime_.now());
-    files_.may_zero(!has_backlog());
+Duration Journal::shard_busy_time() const {
+    return process_ == nullptr ? Duration() : process_->busy_time();
+}
+
+void Journal::finish_commit(JournalGroup& group,
+                            size_t written,
+                            bool is_direct,
+                            Duration shard_busy) {
+    unwritten_.pop_front();
+    group.durable = true;
+    progress_.durable_through = group.sequence;
+    durable_file_ = group.file_sequence;
+    note_saved(group, group.end - group.begin - written);
+    if (is_direct) direct_.finish(true);
+    files_.needed_from(group.oldest_needed);
+    const Duration took =
+        planner_.end_commit(is_direct ? Route::direct : Route::journal, files_.is_in_zeroed_file(),
+                            shard_busy, runtime_.now());
+    files_.may_zero(!planner_.has_backlog(runtime_.now()));
+    relaxed_copy_.note_durable(group.sequence);
+    shared_copy_.note_durable(group.sequence);
+    listener_.group_durable(group, written, took);
+    advance_done();
+    progressed_.notify_all();
 }
 
 /// The groups behind it were planned as if it took its whole size in the file.
@@ -457,11 +392,12 @@ void Journal::note_saved(const JournalGroup& group, size_t bytes) {
 
 Task<Result<size_t>> Journal::commit(JournalGroup& group, bool& is_direct) {
     const GroupHeader header = header_of(group);
-    if (std::vector<DirectRun> runs = direct_.begin(group, durable_file_); !runs.empty()) {
-        writing_since_ = runtime_.now();
+    const std::optional<size_t> min_run = planner_.min_direct_bytes(group, runtime_.now());
+    if (std::vector<DirectRun> runs = direct_.begin(group, durable_file_, min_run); !runs.empty()) {
+        progress_.writing_since = runtime_.now();
         auto writing = write_with_direct_runs(group, header, std::move(runs));
         const Result<size_t> written = co_await std::move(writing);
-        writing_since_ = kNever;
+        progress_.writing_since = kNever;
         is_direct = written.has_value();
         if (is_direct) co_return written;
         direct_.finish(false);
@@ -506,14 +442,22 @@ Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHead
                                      blocks.size() - group.padding);
     previous_crc_ = seal_group(bytes, header, BatchCrcs::verified);
     while (true) {
-        writing_since_ = runtime_.now();
+        progress_.writing_since = runtime_.now();
         const Status done = co_await write_blocks(group, blocks);
-        writing_since_ = kNever;
+        progress_.writing_since = kNever;
         if (done) co_return blocks.size();
         if (done.error().code != ErrorCode::no_space || error_ || !patient_) CO_TRY_STATUS(done);
-        listener_.journal_stalled(done.error());
+        report_stall(done.error());
         CO_TRY_STATUS(co_await runtime_.sleep_for(settings_.disk_interval));
     }
+}
+
+void Journal::report_stall(const Error& why) {
+    std::set<uint64_t> in_doubt;
+    for (const JournalGroup* group : unwritten_) {
+        for (const GroupMark& mark : group->marks) in_doubt.insert(mark.instance);
+    }
+    listener_.journal_stalled(why, in_doubt);
 }
 
 Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
@@ -527,9 +471,9 @@ Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
 
 Task<Status> Journal::wait_durable(uint64_t group) {
     hurry(group);
-    while (durable_through_ < group) {
+    while (progress_.durable_through < group) {
         if (error_) co_return std::unexpected(*error_);
-        CO_TRY_STATUS(co_await progress_.wait());
+        CO_TRY_STATUS(co_await progressed_.wait());
     }
     co_return Status();
 }
@@ -538,9 +482,8 @@ void Journal::fail_with(const Error& why) {
     if (error_) return;
     error_ = Error{ErrorCode::kafka_storage_error, why.detail};
     listener_.journal_failed(*error_);
-    commit_changed_.notify_all();
     wake_.notify_all();
-    progress_.notify_all();
+    progressed_.notify_all();
 }
 
 }  // namespace ottla::storage

@@ -32,8 +32,6 @@ struct GroupMark {
     Offset end{0};
     /// Of its batches in the group.
     size_t bytes = 0;
-    /// Of those, what was sent to a shared commit.
-    size_t shared_bytes = 0;
 };
 
 inline void lower_marks(std::vector<GroupMark>& marks, uint64_t instance, Offset end) {
@@ -53,7 +51,7 @@ struct JournalGroup {
     size_t padding = 0;  ///< in front of `end`, once sealed
     /// Appends and other file effects of this group that are not done yet.
     uint32_t pending_effects = 0;
-    /// Of its appends that count against the reserve (Journal::fits_reserve).
+    /// Of its appends that count against the reserve (JournalShare).
     size_t reserve_bytes = 0;
     /// It has records that a follower fetched.
     bool has_replicated = false;
@@ -62,7 +60,7 @@ struct JournalGroup {
     /// It has batches of logs with that durability.
     bool has_relaxed = false;
     bool has_synced = false;
-    /// Some of its entries were sent to a shared commit (commit_sharer.h).
+    /// Some of its entries were sent to a shared commit (early_copy.h).
     bool is_shared = false;
     bool has_local_start = false;
     bool sealed = false;

@@ -133,4 +133,21 @@ Task<> SharedWriters::close() {
     for (auto& [directory, writer] : writers_) writer.close_file();
 }
 
+Task<bool> SharedCommits::open() {
+    auto open = [this](Runtime&) { return writers_.of(directory_).open(); };
+    co_return co_await call_on(runtime_, writers_.shard(), open);
+}
+
+Task<bool> SharedCommits::write(PendingHeader header, Buffer entries) {
+    auto commit = [&](Runtime&) { return writers_.of(directory_).commit(header, entries); };
+    co_return co_await call_on(runtime_, writers_.shard(), commit);
+}
+
+Task<> SharedCommits::release(uint64_t durable_group) {
+    auto release = [&](Runtime&) {
+        return writers_.of(directory_).release(journal_id_, durable_group);
+    };
+    (void)co_await call_on(runtime_, writers_.shard(), release);
+}
+
 }  // namespace ottla::storage

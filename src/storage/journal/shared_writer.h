@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SharedWriter: commits the small writes of all shards in one log directory together, to the shared commit file
-// (shared_format.h). It belongs to one shard, and the journals reach it by messages (commit_sharer.h).
+// (shared_format.h). It belongs to one shard, and the journals reach it by messages (SharedCommits).
 //
 // Invariants: a commit is written only after the one before is synced, and overwrites nothing that this one calls
 // needed. No failure here is an error: a journal whose piece is refused commits it itself. After a failed commit,
@@ -16,6 +16,7 @@
 
 #include "ottla/ports.h"
 #include "ottla/sync.h"
+#include "storage/journal/copy_target.h"
 #include "storage/journal/disk_activity.h"
 #include "storage/journal/shared_format.h"
 #include "storage/segment/log_config.h"
@@ -85,6 +86,30 @@ private:
     const StorageSettings& settings_;
     Gate gate_;
     std::map<std::string, SharedWriter> writers_;
+};
+
+/// One journal's access to the writer of its directory, from the journal's own shard.
+class SharedCommits final : public CopyTarget {
+public:
+    SharedCommits(Runtime& runtime,
+                  SharedWriters& writers,
+                  std::string directory,
+                  uint64_t journal_id)
+        : runtime_(runtime),
+          writers_(writers),
+          directory_(std::move(directory)),
+          journal_id_(journal_id) {}
+
+    [[nodiscard]] bool is_synced() const override { return true; }
+    Task<bool> open() override;
+    Task<bool> write(PendingHeader header, Buffer entries) override;
+    Task<> release(uint64_t durable_group) override;
+
+private:
+    Runtime& runtime_;
+    SharedWriters& writers_;
+    const std::string directory_;
+    const uint64_t journal_id_;
 };
 
 }  // namespace ottla::storage

@@ -91,7 +91,7 @@ Task<Status> LogMove::begin() {
     CO_TRY_STATUS(co_await from().shape().take(1));
     from().shape().give_back(1);
     Journal& journal = to().directory().journal();
-    CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
+    CO_TRY_STATUS(co_await journal.wait_durable(journal.progress().newest_group));
     FileSystem& files = to().directory().files();
     for (const std::string& path : wanted_.old_copies) {
         // One that stays is found again by the next start.
@@ -312,7 +312,8 @@ Task<Status> LogMove::finish_copy() {
     LogInstance& own = to();
     to().state().copy_state_of(from().state());
     Journal& journal = own.directory().journal();
-    const bool durable = co_await own.host().space().becomes_durable(journal.newest_group());
+    const bool durable =
+        co_await own.host().space().becomes_durable(journal.progress().newest_group);
     if (!durable) co_return std::unexpected(not_yet());
     // Behind the move before it, if this process or the one before made that.
     CO_TRY(const MoveCount before,

@@ -20,9 +20,9 @@ void LogJournal::declare(size_t bytes) {
     journal_.add_entry(entry);
 }
 
-Journal::Place LogJournal::add_append(const Segment& active, size_t bytes) {
-    declare(kAppendHeaderBytes + bytes);
-    return journal_.add_append(identity_.instance, active.base(), active.size(), bytes);
+Journal::Place LogJournal::add_append(const Segment& active, const JournalAppend& append) {
+    declare(kAppendHeaderBytes + append.bytes);
+    return journal_.add_append(identity_.instance, active.base(), active.size(), append);
 }
 
 JournalGroup& LogJournal::add(EntryKind kind, Offset offset, const Segment& active) {

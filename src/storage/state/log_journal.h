@@ -29,9 +29,9 @@ public:
     /// Both outlive it.
     LogJournal(LogIdentity& identity, Journal& journal) : identity_(identity), journal_(journal) {}
 
-    /// Room for a batch of `bytes`, which goes to the end of `active`. The caller fills it before
+    /// Room for a batch, which goes to the end of `active`. The caller fills it before
     /// anybody else runs, then marks the group.
-    Journal::Place add_append(const Segment& active, size_t bytes);
+    Journal::Place add_append(const Segment& active, const JournalAppend& append);
     /// Any other entry, with the place where the active segment ends.
     JournalGroup& add(EntryKind kind, Offset offset, const Segment& active);
     JournalGroup& add_starts(Offset log_start, Offset local_start);

@@ -272,9 +272,11 @@ AppendResult LogState::store(const AppendRequest& request,
     const Offset last = base + sent.last_offset_delta();
     const bool leads = request.mode != AppendMode::follower;
     Segment& segment = log_.segments.active();
-    const Journal::Place place = journal_.add_append(segment, sent.size());
-    if (reserved.in_journal) directory_.journal().charge_reserve(*place.group, sent.size());
-    if (!leads) place.group->has_replicated = true;
+    const JournalShare share = reserved.in_journal ? JournalShare::reserve : JournalShare::common;
+    const Journal::Place place = journal_.add_append(segment, {.bytes = sent.size(),
+                                                               .durability = config_.durability,
+                                                               .share = share,
+                                                               .is_replicated = !leads});
     std::memcpy(place.batch.data(), request.batch.data(), request.batch.size());
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 
@@ -296,7 +298,6 @@ AppendResult LogState::store(const AppendRequest& request,
     effects_.snapshot_follows(*place.group);
     log_.ends.extend(last + 1);
     journal_.mark(*place.group, log_.ends.end(), stored.size());
-    directory_.journal().note_append(*place.group, stored.size(), config_.durability);
     if (directory_.settings().faults.planted("acknowledge-before-durable"))
         advance_durable(log_.ends.end());
     return AppendResult{AppendResult::Verdict::appended, base, last, stored.max_timestamp()};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A whole broker when one log directory has no room: who has to wait for it, and who must not.
-// covers features/produce/late_appends
+// covers features/produce/append_queue
 #include <fmt/format.h>
 
 #include "protocol/delete_topics.h"

@@ -14,7 +14,8 @@ ottla_tests(move/log_move_crash_test.cc move/log_move_test.cc move/log_move_trou
 ottla_tests(upkeep/cleaning_test.cc)
 ottla_tests(upkeep/cleaner_pool_test.cc upkeep/kept_segments_test.cc)
 ottla_tests(flush/preallocate_test.cc log/trouble_test.cc flush/direct_write_test.cc read/fetch_reads_test.cc
-    flush/flush_pacing_test.cc journal/commit_delay_test.cc journal/journal_memory_test.cc)
+    flush/flush_pacing_test.cc journal/follower_pause_test.cc journal/journal_memory_test.cc)
 ottla_tests(log/resource_limits_test.cc upkeep/scrub_during_swap_test.cc)
 ottla_tests(log/local_start_test.cc journal/pending_file_test.cc disk/journal_admission_test.cc)
-ottla_tests(directory/kept_folder_test.cc journal/shared_commit_test.cc journal/write_path_test.cc)
+ottla_tests(directory/kept_folder_test.cc journal/shared_commit_test.cc journal/routes_test.cc)
+ottla_tests(journal/commit_planner_test.cc)

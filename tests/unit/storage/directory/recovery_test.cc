@@ -354,7 +354,7 @@ TEST(Recovery, AMarkerThatWasNeverFinishedRetiresNoJournal) {
     bench.start();
     Log& log = bench.create("t");
     append_durably(bench, log, {"one"});
-    const uint64_t journal = log.instance().directory().journal().id();
+    const uint64_t journal = log.instance().directory().journal().progress().journal_id;
     const Buffer marker = Buffer::copy_of(fmt::format("{:016x}\n", journal));
     ASSERT_TRUE(bench.append(log, "two"));
     bench.wait_until_durable(log);

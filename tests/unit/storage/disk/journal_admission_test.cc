@@ -32,14 +32,14 @@ struct AdmissionBench : StoreBench {
         FairAccount account{.client = ClientKey::of(user, client_id)};
         Journal& journal = log->instance().directory().journal();
         for (;;) {
-            const uint64_t before = journal.durable_through();
+            const uint64_t before = journal.progress().durable_through;
             if (!log->admission().try_enter(bytes)) co_await log->admission().wait(account, bytes);
             while (!append(*log, std::string(bytes, 'x')))
                 co_await store->wait_for_room(kDirectory);
             written[client_id] += static_cast<double>(bytes);
             uint64_t& longest = max_commits[bytes];
-            longest = std::max(longest, journal.newest_group() - before);
-            (void)co_await journal.wait_durable(journal.newest_group());
+            longest = std::max(longest, journal.progress().newest_group - before);
+            (void)co_await journal.wait_durable(journal.progress().newest_group);
             (void)co_await runtime.sleep_for(pause);
         }
     }
@@ -90,7 +90,7 @@ TEST(JournalAdmission, NobodyWaitsForADiskThatHangs) {
     bench.connect(50, "user", "client", 20'000);
     bench.run_for(100ms);
     EXPECT_LT(bench.log->log_end(), Offset{10});
-    bench.run_for(JournalAdmission::kStallTime);
+    bench.run_for(CommitPlanner::kMinStallTime);
     EXPECT_EQ(bench.log->log_end(), Offset{50});
 }
 
@@ -104,47 +104,6 @@ TEST(JournalAdmission, NobodyWaitsForTheMemoryOfADiskThatHangs) {
     FairAccount follower;
     bench.bench.run(bench.log->admission().wait(follower, 100'000));
     EXPECT_LT(bench.bench.world.now() - before, 10ms);
-}
-
-/// The window after a while on a disk with this fixed cost and speed.
-size_t settled_window(Duration fixed_cost, int64_t nanoseconds_per_byte) {
-    CommitWindow window(100'000, 10'000'000);
-    window.note_commit(100, 1us);
-    for (int i = 0; i < 300; ++i) {
-        const size_t bytes = i < 150 || i % 2 == 0 ? 100 : window.bytes();
-        window.note_small_write();
-        window.note_commit(
-            bytes, fixed_cost + Duration(static_cast<int64_t>(bytes) * nanoseconds_per_byte));
-    }
-    return window.bytes();
-}
-
-TEST(CommitWindow, FollowsTheDiskAndKeepsTheFixedCostSmall) {
-    EXPECT_NEAR(static_cast<double>(settled_window(100us, 2)), 5'150'000, 50'000);
-    EXPECT_NEAR(static_cast<double>(settled_window(10ms, 10)), 4'000'000, 50'000);
-    EXPECT_EQ(settled_window(100us, 1000), 100'000U);
-    EXPECT_EQ(settled_window(100us, 0), 10'000'000U);
-}
-
-TEST(CommitWindow, WaitingForOtherJournalsIsNoFixedCost) {
-    CommitWindow window(1000, 100'000);
-    window.note_commit(10, 100us);
-    for (int i = 0; i < 100; ++i) {
-        window.note_small_write();
-        window.note_commit(10, 30ms);
-        window.note_commit(window.bytes(), 40ms);
-    }
-    EXPECT_EQ(window.bytes(), 1000U);
-}
-
-TEST(CommitWindow, IsLargestWhileNoSmallWriteWaits) {
-    CommitWindow window(1000, 100'000);
-    window.note_commit(10, 1us);
-    window.note_small_write();
-    window.note_commit(100'000, 1s);
-    EXPECT_LT(window.bytes(), 100'000U);
-    window.note_commit(100'000, 1s);
-    EXPECT_EQ(window.bytes(), 100'000U);
 }
 
 }  // namespace

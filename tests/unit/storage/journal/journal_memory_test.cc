@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which loads get huge pages for journal memory.
+// covers storage/journal/chunk_pool
 #include <gtest/gtest.h>
 
 #include "storage/log/log_instance.h"

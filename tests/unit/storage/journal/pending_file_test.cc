@@ -130,6 +130,22 @@ TEST(PendingFile, WhatAStartHasServedSurvivesAPowerCut) {
     EXPECT_TRUE(bench.restart() == bench.sent);
 }
 
+TEST(PendingFile, AnAppendDuringRecoveryLeavesTheOldFileToTheReplay) {
+    RelaxedBench bench;
+    bench.write(10, 100);
+    bench.kill();
+    ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
+    const auto replayed = bench.bench.disk().contents(kDirectory + "/.ottla-pending-0");
+    bench.relaxed = bench.find("relaxed");
+    ASSERT_TRUE(bench.append(*bench.relaxed, bench.sent.emplace_back("early")));
+    bench.run_for(100ms);
+    EXPECT_TRUE(bench.bench.disk().contents(kDirectory + "/.ottla-pending-0") == replayed);
+    ASSERT_TRUE(bench.bench.run(bench.finish_boot()));
+    bench.write(10, 100);
+    bench.kill();
+    EXPECT_TRUE(bench.restart() == bench.sent);
+}
+
 TEST(PendingFile, WithoutACopyARecordWaitsForItsCommit) {
     RelaxedBench bench;
     bench.write(3, 100);
@@ -145,6 +161,18 @@ TEST(PendingFile, WithoutACopyARecordWaitsForItsCommit) {
     EXPECT_TRUE(bench.restart() == bench.sent);
 }
 
+TEST(PendingFile, NoRecordIsAcknowledgedBehindAPieceThatFailed) {
+    RelaxedBench bench;
+    bench.write(5, 100);
+    bench.bench.disk().faults.sync = 10s;
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::write, .path = ".ottla-pending"});
+    for (const char* value : {"in the failed piece", "in the next group"}) {
+        ASSERT_TRUE(bench.append(*bench.relaxed, value));
+        bench.run_for(100ms);
+    }
+    EXPECT_EQ(bench.relaxed->durable_end(), Offset{5});
+}
+
 TEST(PendingFile, TakesNoDescriptorThatSegmentsNeed) {
     StoreBench bench;
     bench.start();
@@ -152,7 +180,7 @@ TEST(PendingFile, TakesNoDescriptorThatSegmentsNeed) {
     bench.bench.disk().descriptors.limit = bench.bench.disk().descriptors.open;
     bench.config.durability = Durability::relaxed;
     Log& log = bench.create("relaxed");
-    // The first commit only raises the journal's version.
+    // The file is opened only after the first commit.
     for (int commit = 0; commit < 2; ++commit) {
         ASSERT_TRUE(bench.append(log, "v"));
         bench.run_for(100ms);
@@ -171,11 +199,13 @@ TEST(PendingFile, ExistsOnlyWhileARelaxedLogIsServed) {
         return read_group_header(as_bytes(journal).subspan(journal.rfind("OTTLAJ01")))->version;
     };
     EXPECT_EQ(newest_version(), 2);
-    bench.write(1, 100);
-    EXPECT_EQ(newest_version(), 3) << "0.2.0 would ignore the pending file";
-    bench.write(1, 100);
-    bench.run_for(100ms);
-    EXPECT_TRUE(bench.has_pending_file());
+    for (int record = 0; record < 5; ++record) {
+        bench.write(1, 100);
+        const auto pending = bench.bench.disk().contents(kDirectory + "/.ottla-pending-0");
+        const bool has_piece = pending && pending->contains("OTTLAP01");
+        EXPECT_TRUE(!has_piece || newest_version() == 3) << "0.2.0 would ignore the pending file";
+        EXPECT_TRUE(has_piece || record < 4);
+    }
     bench.clean_stop();
     EXPECT_FALSE(bench.has_pending_file());
 }

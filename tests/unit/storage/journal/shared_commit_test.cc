@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shards share their small commits on a slow device, and a replay finds them.
-// covers storage/journal/commit_sharer storage/journal/shared_format storage/journal/shared_writer
+// covers storage/journal/early_copy storage/journal/shared_format storage/journal/shared_writer
 #include <gtest/gtest.h>
 
 #include "storage/journal/shared_format.h"

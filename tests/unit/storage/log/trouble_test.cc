@@ -150,7 +150,7 @@ protected:
         return done.has_value();
     }
     [[nodiscard]] uint64_t percent() {
-        return journal().live_bytes() * 100 / bench.settings.journal_limit_bytes;
+        return journal().usage().live_bytes * 100 / bench.settings.journal_limit_bytes;
     }
 
     StoreBench bench;
@@ -159,7 +159,7 @@ protected:
 };
 
 TEST_F(FullJournal, At75PercentACheckpointIsWantedAndAppendsGoOn) {
-    while (!journal().wants_checkpoint()) ASSERT_TRUE(append());
+    while (!journal().usage().wants_checkpoint) ASSERT_TRUE(append());
     EXPECT_GE(percent(), 75U);
     EXPECT_LT(percent(), 80U);
     ASSERT_TRUE(append());

@@ -436,9 +436,9 @@ TEST(HotTail, StaysWithinItsBudgetAndIsFreedWhenWritesStop) {
     fetching.write(300);
     fetching.fetch(fetching.log->log_end() - 40);
     fetching.write(60);
-    EXPECT_LE(journal.memory_bytes(), fetching.settings.chunk_budget_bytes);
+    EXPECT_LE(journal.usage().memory_bytes, fetching.settings.chunk_budget_bytes);
     fetching.run_for(4 * fetching.settings.checkpoint_interval);
-    EXPECT_EQ(journal.memory_bytes(), 0U);
+    EXPECT_EQ(journal.usage().memory_bytes, 0U);
 }
 
 }  // namespace

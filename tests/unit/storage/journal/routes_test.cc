@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which way batches take on a simulated volume, counted in the device's bytes and operations.
-#include "storage/journal/write_path.h"
-
 #include <gtest/gtest.h>
 
 #include "tests/unit/storage/store_bench.h"
@@ -45,7 +43,7 @@ struct OnVolume : StoreBench {
             if (!log.admission().try_enter(bytes))
                 co_await log.admission().wait(account, bytes, &log);
             while (!log.append({.batch = batch.span()})) co_await store->wait_for_room(kDirectory);
-            (void)co_await journal.wait_durable(journal.newest_group());
+            (void)co_await journal.wait_durable(journal.progress().newest_group);
             acknowledged_bytes += bytes;
             slowest[bytes] = std::max(slowest[bytes], runtime.now() - began);
             (void)co_await runtime.sleep_for(pause);
@@ -74,7 +72,7 @@ struct OnVolume : StoreBench {
     std::map<size_t, Duration> slowest;
 };
 
-TEST(WritePath, ABacklogOfDefaultBatchesIsWrittenOnceInShortCommits) {
+TEST(Routes, ABacklogOfDefaultBatchesIsWrittenOnceInShortCommits) {
     OnVolume volume(50);
     volume.connect(500, 16'000);
     volume.connect(1, 100, 20ms);
@@ -94,7 +92,7 @@ TEST(WritePath, ABacklogOfDefaultBatchesIsWrittenOnceInShortCommits) {
     }
 }
 
-TEST(WritePath, ADeviceWithRoomGetsLargeBatchesThroughTheJournalUnlessTheSizeIsSet) {
+TEST(Routes, ADeviceWithRoomGetsLargeBatchesThroughTheJournalUnlessTheSizeIsSet) {
     for (const bool follows_device : {true, false}) {
         OnVolume volume(1, follows_device);
         volume.connect(1, 64'000, 4ms);
@@ -103,7 +101,7 @@ TEST(WritePath, ADeviceWithRoomGetsLargeBatchesThroughTheJournalUnlessTheSizeIsS
     }
 }
 
-TEST(WritePath, ReturnsToTheJournalWhenTheBacklogEnds) {
+TEST(Routes, ReturnsToTheJournalWhenTheBacklogEnds) {
     OnVolume volume(4);
     volume.connect(64, 64'000);
     EXPECT_LT(volume.measure(300ms, 200ms), 1.1);
@@ -111,69 +109,6 @@ TEST(WritePath, ReturnsToTheJournalWhenTheBacklogEnds) {
     volume.connect(1, 64'000, 4ms);
     volume.measure(500ms, 200ms);
     EXPECT_EQ(volume.direct_bytes, 0U);
-}
-
-TEST(WritePath, ALoadThatFitsOnlyIfItIsWrittenOnceSeldomTriesTheJournal) {
-    WritePath path(24'000);
-    path.note_commit({100, 0, 1ms}, {});
-    Duration in_journal{};
-    for (Instant now; now.since_start < 600s;) {
-        const bool is_direct = path.has_backlog(now);
-        const auto commit = is_direct ? WritePath::Commit{300'000, 300'000, 3ms}
-                                      : WritePath::Commit{600'000, 0, 10ms};
-        now = now + commit.took;
-        in_journal += is_direct ? Duration() : commit.took;
-        path.note_commit(commit, now);
-    }
-    EXPECT_GT(in_journal, 200ms);
-    EXPECT_LT(in_journal, 2s);
-}
-
-TEST(WritePath, CommitsThatKeepMeetingFlushesAreABacklogAndOneStallIsNot) {
-    for (const int slow_every : {4, 1000}) {
-        WritePath path(24'000);
-        Instant now;
-        bool had_backlog = false;
-        for (int i = 1; i < 1500; ++i) {
-            const Duration took = i % slow_every == 0 ? slow_every * 3ms : 1ms;
-            now = now + took;
-            path.note_commit({256'000, 0, took}, now);
-            had_backlog = had_backlog || path.has_backlog(now);
-        }
-        EXPECT_EQ(had_backlog, slow_every == 4);
-    }
-}
-
-TEST(WritePath, ADeviceThatHasBecomeSlowerHasNoBacklog) {
-    WritePath path(24'000);
-    Instant now;
-    path.note_commit({100, 0, 50us}, now);
-    for (int i = 0; i < 150; ++i) {
-        const auto commit = path.has_backlog(now) ? WritePath::Commit{64'000, 64'000, 3ms}
-                                                  : WritePath::Commit{64'000, 0, 1ms};
-        now = now + commit.took;
-        path.note_commit(commit, now);
-    }
-    EXPECT_EQ(path.latency(), 1ms);
-    EXPECT_FALSE(path.has_backlog(now));
-}
-
-TEST(WritePath, ADeviceThatIsShortOfOperationsKeepsSmallRunsInTheJournal) {
-    constexpr size_t kRun = 40'000;
-    constexpr size_t kCommit = 50 * kRun;
-    WritePath path(24'000);
-    Instant now;
-    path.note_commit({100, 0, 5ms}, now);
-    int direct_commits = 0;
-    for (int i = 0; i < 5000; ++i) {
-        const bool is_direct = path.has_backlog(now) && path.min_run_bytes() <= kRun;
-        const WritePath::Commit commit{kCommit, is_direct ? kCommit : 0, is_direct ? 250ms : 40ms,
-                                       true};
-        direct_commits += is_direct ? 1 : 0;
-        now = now + commit.took;
-        path.note_commit(commit, now);
-    }
-    EXPECT_LT(direct_commits, 400);
 }
 
 }  // namespace

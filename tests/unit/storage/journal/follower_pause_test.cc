@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // On a slow disk, the streams that a follower replicates share their commits.
-#include "storage/journal/commit_delay.h"
-
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
@@ -27,7 +25,7 @@ struct TwoStreams : StoreBench {
             assign_offsets(std::as_writable_bytes(std::span(batch)), log.log_end(), epoch, {});
             EXPECT_TRUE(
                 log.append({.batch = as_bytes(batch), .mode = mode, .leader_epoch = epoch}));
-            CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
+            CO_TRY_STATUS(co_await journal.wait_durable(journal.progress().newest_group));
             CO_TRY_STATUS(co_await runtime.sleep_for(sync_time / 20));
         }
         co_return Status();
@@ -45,24 +43,22 @@ struct TwoStreams : StoreBench {
         for (const Status& done : bench.run(when_all(bench.runtime(), std::move(streams)))) {
             EXPECT_TRUE(done);
         }
-        return first.instance().directory().journal().durable_through();
+        return first.instance().directory().journal().progress().durable_through;
     }
 
     Duration sync_time{};
 };
 
-TEST(CommitDelay, ReplicatedStreamsShareCommitsOnASlowDiskAndProducersAlternate) {
+TEST(FollowerPause, ReplicatedStreamsShareCommitsOnASlowDiskAndProducersAlternate) {
     EXPECT_GT(TwoStreams().count_commits(AppendMode::leader, 5ms), kStreamBatches * 19 / 10);
     // After a shared commit the faster stream may begin the next one alone: three for two rounds.
     EXPECT_LE(TwoStreams().count_commits(AppendMode::follower, 5ms), kStreamBatches * 3 / 2);
 }
 
-TEST(CommitDelay, AFastDiskIsNotKeptWaiting) {
+TEST(FollowerPause, AFastDiskIsNotKeptWaiting) {
     EXPECT_EQ(TwoStreams().count_commits(AppendMode::follower, 300us),
               TwoStreams().count_commits(AppendMode::leader, 300us));
 }
-
-TEST(CommitDelay, IsBoundedOnAVerySlowDisk) { EXPECT_EQ(commit_delay(10s), kMaxCommitDelay); }
 
 }  // namespace
 
