@@ -26,19 +26,19 @@ EarlyCopy::EarlyCopy(Runtime& runtime,
 
 bool EarlyCopy::request(const JournalGroup& group) {
     CHECK(!group.sealed && group.sequence >= requested_group_, "appends go to the open group");
-    if (gate_.is_closed() || durable_group_ == 0) return false;
-    if (runtime_.now() >= open_at_ && source_.has_spare_space()) {
+    if (gate_.is_closed()) return false;
+    if (durable_group_ > 0 && runtime_.now() >= open_at_ && source_.has_spare_space()) {
         open_at_ = kNever;
         runtime_.spawn(run());
     }
-    if (!is_open_) return false;
-    // The header of this group is still to be written, so it has the new version.
-    if (!skipped_group_) skipped_group_ = group.sequence;
-    if (group.sequence <= *skipped_group_) return false;
+    // The header of this group is still to be written, so it gets the new version. A replay insists on
+    // the file of a synced copy, so that one has to exist first.
+    if (!skipped_group_ && (is_open_ || !target_.is_synced())) skipped_group_ = group.sequence;
+    if (!skipped_group_ || group.sequence <= *skipped_group_) return false;
     requested_group_ = group.sequence;
     requested_bytes_ = group.entry_bytes();
     changed_.notify_all();
-    return true;
+    return is_open_;
 }
 
 void EarlyCopy::note_durable(uint64_t group) {

@@ -51,13 +51,13 @@ public:
               CopyTarget& target);
 
     /// Requests a copy of everything up to the present end of the open `group`. The entries are read in a later step.
-    /// False means that they have to wait for the group's commit.
+    /// False means that they may have to wait for the group's commit.
     [[nodiscard]] bool request(const JournalGroup& group);
     void note_durable(uint64_t group);
     /// As Journal::lower_marks.
     void lower_marks(uint64_t instance, Offset end);
     /// From here on, every group header needs the target's journal version.
-    [[nodiscard]] bool is_open() const { return is_open_; }
+    [[nodiscard]] bool is_announced() const { return skipped_group_.has_value(); }
     /// Waits for the pieces that are being written.
     Task<> stop();
 

@@ -299,8 +299,9 @@ void Journal::seal(JournalGroup& group) {
 
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
-    if (group.has_local_start || relaxed_copy_.is_open()) header.version = kUnsharedJournalVersion;
-    if (shared_copy_.is_open()) header.version = kSharedJournalVersion;
+    if (group.has_local_start || relaxed_copy_.is_announced())
+        header.version = kUnsharedJournalVersion;
+    if (shared_copy_.is_announced()) header.version = kSharedJournalVersion;
     header.journal_id = progress_.journal_id;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;

@@ -199,13 +199,11 @@ TEST(PendingFile, ExistsOnlyWhileARelaxedLogIsServed) {
         return read_group_header(as_bytes(journal).subspan(journal.rfind("OTTLAJ01")))->version;
     };
     EXPECT_EQ(newest_version(), 2);
-    for (int record = 0; record < 5; ++record) {
-        bench.write(1, 100);
-        const auto pending = bench.bench.disk().contents(kDirectory + "/.ottla-pending-0");
-        const bool has_piece = pending && pending->contains("OTTLAP01");
-        EXPECT_TRUE(!has_piece || newest_version() == 3) << "0.2.0 would ignore the pending file";
-        EXPECT_TRUE(has_piece || record < 4);
-    }
+    bench.write(1, 100);
+    EXPECT_EQ(newest_version(), 3) << "0.2.0 would ignore the pending file";
+    bench.write(1, 100);
+    bench.run_for(100ms);
+    EXPECT_TRUE(bench.has_pending_file());
     bench.clean_stop();
     EXPECT_FALSE(bench.has_pending_file());
 }
