@@ -213,7 +213,10 @@ TEST_F(HungDisk, ALeaderGivesWayAndComesBack) {
         const Duration began = world_.now();
         EXPECT_FALSE(produce_at(hung, host(hung))) << "the producer is sent away";
         EXPECT_FALSE(produce_at(hung, host(hung))) << "and so is one that comes later";
-        EXPECT_TRUE(produce_at(kObserver, host(hung)));
+        // A new controller elects the first member of the ISR that it has heard from.
+        const int32_t successor = state(host(hung), kObserver).leader_id;
+        ASSERT_NE(successor, hung);
+        EXPECT_TRUE(produce_at(successor, host(hung)));
         // The active controller notices its own disk only when it writes the fence, and resigns 2 s later.
         EXPECT_LT((world_.now() - began) / 1ms, hung == active ? 9000 : 7000);
         world_.run_for(40s);
