@@ -68,7 +68,7 @@ public:
     /// The newest entry is a batch of `bytes` that is acknowledged only after a sync.
     void note_synced_append(size_t bytes, Instant now);
     /// An append has to wait for journal memory, so a journal without entries is not idle.
-    void note_refusal() { idle_since_ = kNever; }
+    void note_lack_of_memory() { idle_since_ = kNever; }
     void begin_commit(size_t bytes, Instant now);
     /// The arguments are those of CommitSample. It returns the duration of the commit.
     Duration end_commit(Route route, bool is_zeroed, Duration shard_busy, Instant now);
@@ -121,7 +121,7 @@ private:
     std::optional<size_t> running_bytes_;
     /// When the last commit began, or an idle journal got an entry.
     Instant progress_time_{};
-    /// When the last commit ended, unless an append was refused since.
+    /// When the last commit ended, unless an append has lacked memory since.
     Instant idle_since_ = kNever;
     /// The idle time since then.
     Duration idle_time_{};

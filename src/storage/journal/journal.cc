@@ -94,7 +94,7 @@ Task<Status> Journal::close() {
 
 bool Journal::fits(size_t bytes, JournalShare share) {
     const bool fits = has_capacity(bytes, share);
-    if (!fits) planner_.note_refusal();
+    if (!fits) planner_.note_lack_of_memory();
     return fits;
 }
 

@@ -176,7 +176,7 @@ bool finds_backlog(Duration took, Gap gap) {
     planned.commit(100, 1ms);
     for (int i = 0; i < 100 && !planned.has_backlog(); ++i) {
         planned.commit(500'000, took);
-        if (gap == Gap::lack_of_memory) planned.planner.note_refusal();
+        if (gap == Gap::lack_of_memory) planned.planner.note_lack_of_memory();
         if (gap == Gap::small_commit) planned.commit(100, 3ms);
         if (gap != Gap::small_commit) planned.now = planned.now + 3ms;
     }
