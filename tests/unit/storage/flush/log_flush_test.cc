@@ -106,6 +106,23 @@ TEST(LogFlush, ATruncationBesideAWriteUndoesWhatItWritesBehind) {
     }
 }
 
+TEST(LogFlush, ATruncationDoesNotTakeALostWriteForACorruptIndex) {
+    for (const bool is_synced : {false, true}) {
+        Flushing bench;
+        bench.start();
+        Log& log = bench.create("topic");
+        bench.append_letters(log, 'a', 3, 30'000);
+        bench.run_for(is_synced ? 20s : 100ms);
+        ASSERT_EQ(log.synced_end(), Offset{is_synced ? 3 : 0});
+        DirectoryContext& directory = log.instance().directory();
+        directory.journal().trim();
+        const uint64_t last_byte_of_second_offset = bench.file_size() / 3 + 7;
+        ASSERT_TRUE(bench.bench.disk().flip_bit(kSegment, last_byte_of_second_offset, 4));
+        (void)bench.bench.run(log.truncate_to(Offset{1}));
+        EXPECT_EQ(directory.damage_counts().indexes > 0, is_synced);
+    }
+}
+
 TEST(LogFlush, WhatIsAcknowledgedSurvivesAPowerCutWhereverTheFlushWas) {
     for (int milliseconds = 0; milliseconds < 20; ++milliseconds) {
         SCOPED_TRACE(milliseconds);
