@@ -95,6 +95,7 @@ public:
     void completed(int32_t result) override {
         const std::unique_ptr<RingWrite> self(this);
         file_.queues_.priority.end_commit(began_, std::chrono::steady_clock::now());
+        if (result >= 0 && is_shut_down(file_.descriptor_)) result = -EIO;
         const bool is_whole = std::cmp_equal(result, op_.length);
         // A thread repeats what was refused or cut short, and finds out why. Any other error may be
         // that of the sync, which is never repeated.
@@ -213,9 +214,7 @@ Status PosixFile::written_back(std::string_view doing, int error) const {
     return fail(ErrorCode::io_error, file_error(doing, path_, error == 0 ? EIO : error).detail);
 }
 
-Status PosixFile::sync() const {
-    return written_back("sync", ::fdatasync(descriptor_) == 0 ? 0 : errno);
-}
+Status PosixFile::sync() const { return written_back("sync", sync_data(descriptor_)); }
 
 Status PosixFile::check() const {
     return written_back("write back", write_back_error(descriptor_));

@@ -30,12 +30,23 @@ uint64_t end_of_full_pages(uint64_t end) {
 
 }  // namespace
 
+int sync_data(int descriptor) {
+    if (::fdatasync(descriptor) != 0) return errno;
+    const bool has_failed = ::pwrite(descriptor, "", 0, 0) < 0 && (errno == EIO || errno == EROFS);
+    return has_failed ? errno : 0;
+}
+
+bool is_shut_down(int descriptor) {
+    char none = 0;
+    return ::pread(descriptor, &none, 0, 0) < 0 && errno == EIO;
+}
+
 int write_back_error(int descriptor) {
     if (file_system_traits(descriptor).is_native) {
         const int error = sync_range(descriptor, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE);
         if (error == 0 || !is_unsupported(error)) return error;
     }
-    return ::fdatasync(descriptor) == 0 ? 0 : errno;
+    return sync_data(descriptor);
 }
 
 void start_write_back(int descriptor, uint64_t position, uint64_t length) {

@@ -12,6 +12,14 @@
 
 namespace ottla::io {
 
+/// fdatasync; returns 0 or an errno. If ext4 shuts down after that call has written the data, but before it waits for
+/// the file system's journal, the call succeeds although the data is lost. So the sync counts only if the file system
+/// still accepts an empty write afterwards.
+int sync_data(int descriptor);
+
+/// The same check for a write that synced itself. It uses an empty read, which does not block a shard.
+bool is_shut_down(int descriptor);
+
 /// 0, or the errno of a write that failed and that nobody was told about yet.
 int write_back_error(int descriptor);
 

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A power cut for the disk alone: its file system is cut off under load and loses all that was not synced. What was
 acknowledged is there when it is mounted again. With several log.dirs the others go on serving meanwhile."""
+import contextlib
 import os
 import random
+import subprocess
 import tempfile
 import time
 import unittest
@@ -82,6 +84,28 @@ class PowerCut(unittest.TestCase):
             self.assertLess(lost, kept)
             broker.stop()
             work.check_files(broker.data)
+
+    def test_a_sync_that_succeeds_after_the_cut_acknowledges_nothing(self):
+        """ext4 reports success without a commit if the cut comes while the syncing thread waits for a CPU. Here strace
+        gives that result, and holds the thread until the cut is done."""
+        with (disks.disk(DISK_BYTES) as disk,
+              Broker("ottla.io.uring.enable=false", f"log.dirs={disk.folder}/data", "metadata.log.dir=metadata",
+                     *SETTINGS) as broker,
+              contextlib.closing(load.Wire(broker.port)) as wire):
+            wire.create_topic("t", 1)
+            self.assertEqual(wire.produce("t", load.MAKERS[0].batch(b"before")), (0, 0))
+            words = ["timeout", str(END_LIMIT_SECONDS), "strace", "-f", "-y", "-p", str(broker.process.pid),
+                     "-e", "trace=fdatasync", "-e", "inject=fdatasync:retval=0:delay_exit=600s"]
+            with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as tracer:
+                self.assertIn("attached", tracer.stderr.readline())
+                wire.send_produce("t", load.MAKERS[0].batch(b"during"))
+                self.assertTrue(any(".ottla-journal" in line or ".ottla-commits" in line for line in tracer.stderr))
+                disk.cut_off()
+                tracer.terminate()
+                tracer.communicate()
+            with contextlib.suppress(ConnectionError):
+                self.assertNotEqual(wire.receive_produce()[0], 0)
+            broker.wait_for_log("offline")
 
     def forget_tail(self, broker, ledger):
         wire = load.Wire(broker.port)

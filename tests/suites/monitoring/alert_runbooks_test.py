@@ -212,7 +212,7 @@ class Runbooks(unittest.TestCase):
             self.assertEqual(write(node, "t"), 0)
         recording = self.watch(node)
         recording.expect_quiet("OttlaSyncsAreSlow", "OttlaDiskIsSlow", "OttlaRequestsAreSlow")
-        calls = "pwrite64,pwritev,pwritev2,fdatasync"
+        calls = "pwritev,pwritev2,fdatasync"
         slow = subprocess.Popen(["strace", "-f", "-p", str(node.process.pid), "-o", "/dev/null", "-e", f"trace={calls}",
                                  "-e", f"inject={calls}:delay_enter=1100ms"], stderr=subprocess.PIPE)
         self.addCleanup(slow.kill)
