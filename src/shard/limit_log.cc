@@ -92,6 +92,10 @@ constexpr std::array<Row, kLimits> kRows = {{
     {producer_state, "producer_state", warning,
      "the state of idempotent producers has reached {} bytes, so the longest idle ones are "
      "dropped; a retry by one of them could be stored twice (ottla.memory.bytes)"},
+    {missed_batches, "missed_batches", warning,
+     "{} batches of idempotent producers were sent to partitions that this broker lacks, so the "
+     "oldest are forgotten; a batch that is still in flight behind one could overtake it "
+     "(ottla.memory.bytes)"},
     {coordinator_state, "coordinator_state", warning,
      "the groups or the transactional ids of this shard are near {} bytes, so new ones get "
      "COORDINATOR_NOT_AVAILABLE; delete unused groups, or raise ottla.memory.bytes"},

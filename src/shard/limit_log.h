@@ -40,6 +40,7 @@ enum class Limit : uint8_t {
     open_files,
     file_resources,
     producer_state,
+    missed_batches,
     coordinator_state,
     connections_per_ip,
     connection_rate,

@@ -14,6 +14,7 @@
 #include "shard/partition_table.h"
 #include "storage/directory/log_store.h"
 #include "storage/segment/producer_state.h"
+#include "storage/state/producer_batches.h"
 
 namespace ottla::broker {
 
@@ -39,15 +40,6 @@ AppendOutcome append_error(Error why) {
     return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
-AppendOutcome refuse_unchecked(const PartitionTable& partitions,
-                               const AppendItem& item,
-                               Error why) {
-    replication::Partition* const partition = partitions.find(item.key);
-    if (partition != nullptr && why.code == ErrorCode::not_enough_replicas)
-        partition->note_refused(*item.records);
-    return append_error(std::move(why));
-}
-
 bool is_idempotent(const AppendItem& item) {
     if (!item.records) return false;
     const Result<BatchView> batch = parse_batch(item.records->span());
@@ -56,6 +48,19 @@ bool is_idempotent(const AppendItem& item) {
 
 bool has_to_wait(const AppendOutcome& outcome) {
     return !outcome && outcome.error().error.code == ErrorCode::would_block;
+}
+
+/// A leader election, a returning follower or a schema registry that is reachable again ends such an error.
+bool is_transient(const AppendOutcome& outcome) {
+    return !outcome && (outcome.error().error.code == ErrorCode::not_leader_or_follower ||
+                        outcome.error().error.code == ErrorCode::not_enough_replicas);
+}
+
+/// Whether the log knows the producer's sequence, and the batch is its next one or a retry.
+bool continues_sequence(const storage::Log& log, const BatchView& batch) {
+    const auto known = log.producers().find(batch.producer_id());
+    return known && known->last_sequence >= 0 &&
+           log.producers().check(storage::producer_batch(batch));
 }
 
 /// Older clients come again after this one and do not look for a coordinator, which is ours to find.
@@ -110,6 +115,7 @@ Produce::Produce(const Services& services,
       pacing_(services),
       ignores_queued_(services.node.faults.planted("overtake-queued-batch")),
       queue_(runtime()),
+      missed_(services.node.memory.producer_state_bytes),
       disk_times_(server::stage_histogram(services.metrics, "Produce", "disk")),
       replication_times_(server::stage_histogram(services.metrics, "Produce", "replication")) {
     frontend.add_apis(*this, server::produce_apis());
@@ -120,9 +126,8 @@ AppendOutcome Produce::append_to(replication::Partition* partition,
                                  const AppendOptions& options,
                                  WallTime now) {
     if (partition == nullptr) {
-        const bool soon = partitions_.is_opening(item.key);
-        return append_error(soon ? Error{ErrorCode::would_block, {}}
-                                 : partitions_.why_missing(item.key));
+        if (partitions_.is_opening(item.key)) return append_error({ErrorCode::would_block, {}});
+        return miss(item, append_error(partitions_.why_missing(item.key)));
     }
     // Every retry would be stored. Idempotent batches are stored once, and keep their order that way.
     if (Status reached = acknowledgements_.check_not_isolated(*partition);
@@ -130,14 +135,62 @@ AppendOutcome Produce::append_to(replication::Partition* partition,
         return append_error(std::move(reached).error());
     }
     if (replicas_.is_going_offline(*partition)) {
-        return append_error({ErrorCode::not_leader_or_follower, "this replica is corrupt"});
+        return miss(item,
+                    append_error({ErrorCode::not_leader_or_follower, "this replica is corrupt"}));
     }
+    return append_in_sequence(*partition, item, options, now);
+}
+
+void Produce::note_missed(const SequencedBatch& batch) {
+    if (!missed_.note(batch, runtime().now()))
+        limits_.reached(Limit::missed_batches, missed_.capacity());
+}
+
+AppendOutcome Produce::miss(const AppendItem& item, AppendOutcome error) {
+    if (const auto batch = SequencedBatch::of(item.key.topic_id, item.key.index, item.records))
+        note_missed(*batch);
+    return error;
+}
+
+AppendOutcome Produce::append_in_sequence(replication::Partition& partition,
+                                          AppendItem& item,
+                                          const AppendOptions& options,
+                                          WallTime now) {
+    std::optional<SequencedBatch> by_id;
+    if (!missed_.empty())
+        by_id = SequencedBatch::of(item.key.topic_id, item.key.index, item.records);
+    if (!by_id) return check_and_append(partition, item, options, now);
+    SequencedBatch by_name = *by_id;
+    by_name.key.topic = SequencedBatch::named(partition.log_name().topic);
+    const bool is_behind =
+        missed_.holds_back(*by_id, runtime().now()) || missed_.holds_back(by_name, runtime().now());
+    if (is_behind && !continues_sequence(partition.log(), BatchView(item.records->span()))) {
+        return append_error({ErrorCode::not_leader_or_follower,
+                             "an earlier batch of the producer was rejected and must be retried "
+                             "first"});
+    }
+    AppendOutcome outcome = check_and_append(partition, item, options, now);
+    if (outcome) {
+        missed_.forget(by_id->key);
+        missed_.forget(by_name.key);
+    }
+    return outcome;
+}
+
+AppendOutcome Produce::check_and_append(replication::Partition& partition,
+                                        AppendItem& item,
+                                        const AppendOptions& options,
+                                        WallTime now) {
     replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
     params.must_be_admitted = metadata_.verifies_transactions();
-    if (!schemas_.applies_to(*partition)) return partition->append_as_leader(params, now, codecs_);
-    if (!item.check) item.check = schemas_.check_for(*partition);
-    params.check = item.check.get();
-    AppendOutcome outcome = partition->append_as_leader(params, now, codecs_);
+    if (schemas_.applies_to(partition)) {
+        if (!item.check) item.check = schemas_.check_for(partition);
+        params.check = item.check.get();
+    }
+    AppendOutcome outcome = partition.append_as_leader(params, now, codecs_);
+    // The partition itself keeps the place of a batch only outside transactions.
+    if (is_transient(outcome) && is_transactional(item.records)) return miss(item, outcome);
+    if (params.check == nullptr) return outcome;
     if (!outcome && item.check->is_undecided()) return append_error({ErrorCode::would_block, {}});
     if (outcome) item.check.reset();
     return outcome;
@@ -180,15 +233,15 @@ Task<Status> Produce::append_queued(AppendQueue::Place queued,
     while (has_to_wait(outcome)) {
         if (item.check && item.check->is_undecided()) {
             const Status resolved = co_await item.check->resolve();
-            outcome =
-                resolved ? append_now() : refuse_unchecked(partitions_, item, resolved.error());
+            outcome = resolved ? append_now() : append_error(resolved.error());
+            if (!resolved && is_transient(outcome)) outcome = miss(item, outcome);
             continue;
         }
         replication::Partition* partition = partitions_.find(item.key);
         if (partition == nullptr)
             partition = co_await partitions_.find_when_open(item.key, open_by);
         if (partition == nullptr) {
-            outcome = append_error(partitions_.why_missing(item.key));
+            outcome = miss(item, append_error(partitions_.why_missing(item.key)));
             break;
         }
         const std::string directory = partition->log().log_dir();

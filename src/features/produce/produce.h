@@ -2,7 +2,8 @@
 // Produce: the feature that appends producers' batches. The handler runs on the shard of the connection
 // and sends each owning shard its partitions in one call, `append`.
 //
-// Invariant: the appends of one connection to a partition keep their order (append_queue.h).
+// Invariant: the appends of one connection to a partition keep their order (append_queue.h), and no batch of an idempotent
+// producer overtakes one that has to be retried (missed_batches.h).
 #pragma once
 
 #include <expected>
@@ -15,6 +16,7 @@
 #include "features/produce/acknowledgements.h"
 #include "features/produce/append_queue.h"
 #include "features/produce/follower_pacing.h"
+#include "features/produce/missed_batches.h"
 #include "ottla/metrics.h"
 #include "shard/feature.h"
 
@@ -60,6 +62,8 @@ public:
     Task<std::vector<AppendOutcome>> append_without_acks(std::vector<AppendItem> items,
                                                          AppendOptions options,
                                                          uint8_t& has_failed);
+    /// The batch has got a retriable error, so those that were sent behind it have to wait for its retry.
+    void note_missed(const SequencedBatch& batch);
 
 private:
     /// A batch that is the first of its transaction on a partition, or behind such a one of its producer.
@@ -73,6 +77,17 @@ private:
                             AppendItem& item,
                             const AppendOptions& options,
                             WallTime now);
+    /// Holds the batch back if it was sent behind a missed one.
+    AppendOutcome append_in_sequence(replication::Partition& partition,
+                                     AppendItem& item,
+                                     const AppendOptions& options,
+                                     WallTime now);
+    AppendOutcome check_and_append(replication::Partition& partition,
+                                   AppendItem& item,
+                                   const AppendOptions& options,
+                                   WallTime now);
+    /// For a retriable error of which no log keeps a note.
+    AppendOutcome miss(const AppendItem& item, AppendOutcome error);
     /// Sets `outcome` at once, or else returns the batch's place in the queue, for `append_queued`.
     std::optional<AppendQueue::Place> try_append(AppendItem& item,
                                                  const AppendOptions& options,
@@ -106,6 +121,7 @@ private:
     FollowerPacing pacing_;
     const bool ignores_queued_;
     AppendQueue queue_;
+    MissedBatches missed_;
     Histogram& disk_times_;
     Histogram& replication_times_;
 };

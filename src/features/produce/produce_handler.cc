@@ -32,6 +32,7 @@ constexpr int16_t kFirstAdding = 12;
 constexpr std::string_view kAdminClient = "__admin_client";
 
 using Appends = ByOwner<broker::AppendItem>;
+using Missed = std::vector<broker::SequencedBatch>;
 
 void set_error(PartitionAnswer& answer, ErrorCode code, std::string_view why) {
     answer.error_code = to_wire(code);
@@ -173,8 +174,25 @@ bool has_partition(const metadata::Topic& topic, PartitionIndex index) {
     return index.value() >= 0 && static_cast<size_t>(index.value()) < topic.partitions.size();
 }
 
+/// Adds the batch to `missed` if this broker does not know its partition.
+void collect_missed(const ProduceResponse::TopicProduceResponse& topic,
+                    const PartitionAnswer& partition,
+                    const std::optional<Buffer>& records,
+                    Missed& missed) {
+    const ErrorCode code{partition.error_code};
+    if (code != ErrorCode::unknown_topic_or_partition && code != ErrorCode::unknown_topic_id) return;
+    if (missed.size() == broker::MissedBatches::kMaxCapacity) return;
+    using Batch = broker::SequencedBatch;
+    const Batch::Topic key = topic.name.empty() ? topic.topic_id : Batch::named(topic.name);
+    if (const auto batch = Batch::of(key, PartitionIndex{partition.index}, records))
+        missed.push_back(*batch);
+}
+
 /// Groups by owner what can be appended; the rest has its answer already.
-Appends place_answers(const Context& context, ProduceRequest& request, ProduceResponse& response) {
+Appends place_answers(const Context& context,
+                      ProduceRequest& request,
+                      ProduceResponse& response,
+                      Missed& missed) {
     Appends appends;
     const Error whole = refusal_of_all(context, request);
     for (size_t t = 0; t < request.topic_data.size(); ++t) {
@@ -200,9 +218,13 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
                 appends.add(context.router().owner_of(key), {key, std::move(partition.records)},
                             {t, answers.partition_responses.size() - 1});
             }
+            collect_missed(answers, answer, partition.records, missed);
             partition.records.reset();
         }
     }
+    // Any shard may become the owner of a partition that is missing, so each one is called.
+    for (uint32_t shard = 0; !missed.empty() && shard < context.router().count(); ++shard)
+        appends.groups().try_emplace(ShardIndex{shard});
     return appends;
 }
 
@@ -223,7 +245,8 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
                                       std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
                                       transaction_of(context, request),
                                       context.session.client_key(context.client_id())};
-    Appends appends = place_answers(context, request, response);
+    Missed missed;
+    Appends appends = place_answers(context, request, response, missed);
     request = {};  // Freed before the wait, its memory serves the next request of the pipeline.
     std::span<uint8_t> has_failed_on;
     if (terms.acks == 0) {
@@ -233,7 +256,9 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
     }
     auto appending = ask<broker::AppendOutcome>(
         context, std::move(appends),
-        [terms, has_failed_on](broker::Produce& there, std::vector<broker::AppendItem> items) {
+        [terms, has_failed_on, &missed](broker::Produce& there,
+                                        std::vector<broker::AppendItem> items) {
+            for (const broker::SequencedBatch& batch : missed) there.note_missed(batch);
             if (terms.acks == 0) {
                 uint8_t& has_failed = has_failed_on[there.runtime().shard().value()];
                 return there.append_without_acks(std::move(items), terms, has_failed);

@@ -1,0 +1,1 @@
+ottla_tests(missed_batches_test.cc)
