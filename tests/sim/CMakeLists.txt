@@ -44,7 +44,7 @@ ottla_link_all(ottla_sim)
 
 ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc electable_history_test.cc
     group_history_test.cc history_test.cc log_model_test.cc metadata_history_test.cc replica_history_test.cc
-    sim_file_test.cc)
+    sim_file_test.cc backup_collection_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the
 # first seed that does ends the test: for most of them below 30, for the worst 619 as things are.

@@ -7,11 +7,14 @@
 // brings it back at its offset or stops with an error, and after a crash it does not stop. With the default
 // interval, that time is 30 s for every topic, and 60 s across a failover. No aborted record comes back.
 // A purge leaves no byte of its topic.
+#include "tests/sim/backup_scenario.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include "base/iso_time.h"
@@ -47,6 +50,10 @@ Result<WallTime> advised_time(const Error& error) {
     return parse_date_time(rest.substr(0, rest.find(' ')));
 }
 
+bool has_purged_text(const std::pair<const std::string, SimBucket::Object>& object) {
+    return object.second.bytes.text().contains("<purged-");
+}
+
 class BackupRun {
 public:
     explicit BackupRun(const ScenarioOptions& options)
@@ -57,7 +64,8 @@ public:
           drill_(world_, kDrillNode, true, bug_) {}
 
     ScenarioOutcome run() {
-        found_cluster();
+        store_.bytes_per_second = random_.between(100'000, 1'000'000);
+        found_cluster(random_.below(2) == 0 ? 1 : 3);
         if (random_.below(2) == 0) restore_while_busy();
         for (uint64_t rounds = random_.between(1, 3); rounds > 0 && failure_.empty(); --rounds) {
             work(random_.between(4, 20));
@@ -74,6 +82,27 @@ public:
                 std::chrono::duration<double>(world_.now()).count(), failure_};
     }
 
+    std::string run_with_backlog(CollectorWork backlog) {
+        found_cluster(1);  // No other broker can take over the points.
+        settle();
+        if (backlog == CollectorWork::erase_extents) purge_from_shared_pack();
+        if (backlog == CollectorWork::erase_many_packs) purge_from_many_packs();
+        if (backlog == CollectorWork::delete_packs) add_leftover_packs();
+        if (backlog == CollectorWork::read_points) add_corrupt_points();
+        wait(10s);
+        // The large record needs two thirds of the link for the 30 s.
+        padding_ = backlog == CollectorWork::erase_many_packs ? 200'000 : 0;
+        insist(&BackupRun::produce, "table", brokers_);
+        wait(30s);
+        saved_["table"] = written_["table"];
+        if (std::ranges::none_of(store_.objects, has_purged_text))
+            violate("script: the collector has finished before the restore");
+        restore_from_copy(false);
+        wait(120s);
+        expect_no_object_with("<purged-");
+        return failure_;
+    }
+
 private:
     using Action = Task<Status> (BackupRun::*)(client::Client&, std::string);
 
@@ -87,10 +116,8 @@ private:
         node.set("log.cleaner.backoff.ms", "2000");
         node.set("replica.lag.time.max.ms", "5000");
     }
-    void found_cluster() {
+    void found_cluster(int32_t count) {
         laptop_.start();
-        store_.bytes_per_second = random_.between(100'000, 1'000'000);
-        const int32_t count = random_.below(2) == 0 ? 1 : 3;
         for (int32_t id = 1; id <= count; ++id) {
             RecoveryNode& node = nodes_.emplace_back(world_, id, true, bug_);
             configure(node, store_,
@@ -189,8 +216,8 @@ private:
         const std::string value = fmt::format("<{} {}>", topic, ++serial_);
         const uint64_t padding = random_.below(topic == "stream" ? 2 : 10) == 0 ? 80'000 : 500;
         client::Producer producer(client, {.request_timeout = 2s});
-        std::vector<client::RecordToSend> records{{value, value},
-                                                  {"padding", std::string(padding, 'x')}};
+        std::vector<client::RecordToSend> records{
+            {value, value}, {"padding", std::string(padding_.value_or(padding), 'x')}};
         CO_TRY(const Offset offset, co_await producer.append(topic, 0, records, deadline()));
         note_written(topic, offset, value);
         co_return Status();
@@ -393,6 +420,41 @@ private:
         copy_.objects = store_.objects;
         expect_success(drill({.at = before}));
     }
+    void purge_from_shared_pack() {
+        // The store is away, so that the next round puts both topics into one pack.
+        store_.faults.refused = 1'000'000;
+        wait(15s);
+        padding_ = 200'000;
+        for (const char* const topic : {"stream", "purged-stream"})
+            insist(&BackupRun::produce, topic, brokers_);
+        settle();
+        store_.bytes_per_second = 10'000;
+        insist(&BackupRun::purge, "purged-stream", brokers_);
+    }
+    void purge_from_many_packs() {
+        padding_ = 3000;
+        insist(&BackupRun::produce, "purged-stream", brokers_);
+        settle();
+        const auto pack = std::ranges::find_if(store_.objects, has_purged_text);
+        if (pack == store_.objects.end()) return violate("script: no pack has the record");
+        for (uint64_t serial = 1; serial <= 100; ++serial)
+            store_.objects[remote::pack_key({0, serial, pack->second.modified, 1},
+                                            remote::kSharedPack)] = pack->second;
+        store_.bytes_per_second = 10'000;
+        insist(&BackupRun::purge, "purged-stream", brokers_);
+    }
+    void add_leftover_packs() {
+        store_.removal_time_per_key = 80ms;
+        for (uint64_t serial = 1; serial <= 1000; ++serial)
+            store_.objects[remote::pack_key({0, serial, WallTime{1}, 1}, remote::kSharedPack)] = {
+                Buffer::copy_of("<purged-pack>"), WallTime{1}};
+    }
+    void add_corrupt_points() {
+        store_.bytes_per_second = 10'000;
+        for (uint64_t writer = 1; writer <= 16; ++writer)
+            store_.objects[remote::point_key({0, 0, WallTime{1}, writer})] = {
+                Buffer::copy_of("<purged-point>" + std::string(20'000, 'x')), WallTime{1}};
+    }
     /// The last packs of a process that has died stay for an hour, since no report may come to drop them.
     [[nodiscard]] bool is_left_over(const std::string& key) const {
         const auto pack = remote::backup_name(key);
@@ -431,6 +493,8 @@ private:
     Contents found_;
     /// By value.
     std::map<std::string, Duration> written_at_;
+    /// A script sets the size of the records.
+    std::optional<size_t> padding_;
     uint64_t serial_ = 0;
     std::string failure_;
 };
@@ -439,6 +503,10 @@ private:
 
 ScenarioOutcome run_backup_scenario(const ScenarioOptions& options) {
     return BackupRun(options).run();
+}
+
+std::string restore_during_collection(CollectorWork work) {
+    return BackupRun(ScenarioOptions()).run_with_backlog(work);
 }
 
 }  // namespace ottla::sim

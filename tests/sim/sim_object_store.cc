@@ -100,9 +100,12 @@ Task<Result<ObjectPage>> SimObjectStore::list(std::string folder,
 }
 
 Task<Status> SimObjectStore::remove(std::vector<std::string> keys, Instant deadline) {
-    return request(deadline, [&bucket = bucket_, keys = std::move(keys)] {
+    if (bucket_.removal_time_per_key > Duration::zero())
+        CO_TRY_STATUS(co_await waits_.sleep_for(bucket_.removal_time_per_key * std::ssize(keys)));
+    World::Action erase = [&bucket = bucket_, keys = std::move(keys)] {
         for (const std::string& key : keys) bucket.objects.erase(key);
-    });
+    };
+    co_return co_await request(deadline, std::move(erase));
 }
 
 }  // namespace ottla::sim

@@ -37,6 +37,8 @@ struct SimBucket {
     std::map<std::string, Object> objects;
     Faults faults;
     Duration latency = std::chrono::milliseconds(20);
+    /// A removal takes this much longer for each key, as in a store without batch deletion.
+    Duration removal_time_per_key{};
     /// Of one link that all transfers share; 0: no limit.
     uint64_t bytes_per_second = 0;
     Duration link_free_at{};

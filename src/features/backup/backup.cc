@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -66,7 +67,8 @@ struct Intervals {
 /// The first shard runs the loops, and has the other shards work on their partitions.
 class Backup final : public broker::Feature,
                      public broker::StoreGuard,
-                     public broker::PurgeProgress {
+                     public broker::PurgeProgress,
+                     private DeletionGuard {
 public:
     Backup(const broker::Services& services, broker::RemoteLogs& logs)
         : Feature(services),
@@ -200,10 +202,32 @@ private:
         co_return *time;
     }
 
-    Task<Status> collect() {
+    Task<Status> start_collection() {
         CO_TRY(const controller::ClusterTime time, co_await cluster_time());
         if (!time.earliest) co_return fail(ErrorCode::would_block);
-        co_return co_await writer_->collect(intervals().collection, audit_, *time.earliest);
+        CollectionPlan plan =
+            co_await writer_->plan_collection(intervals().collection, audit_, *time.earliest);
+        background_.spawn(finish_collection(std::move(plan)));
+        co_return Status();
+    }
+
+    /// Runs beside `follow_points`, so that no restore point waits for deletions and erasures.
+    Task<> finish_collection(CollectionPlan plan) {
+        collecting_writer_ = writer_;
+        const Status collected =
+            co_await collecting_writer_->finish_collection(std::move(plan), *this);
+        status_.report(Activity::collect, collected);
+        collecting_writer_.reset();
+    }
+
+    /// New records get the link first. A deletion waits for only one upload, so a busy broker still deletes.
+    Task<Status> admit_deletion() override {
+        if (is_uploading_) (void)co_await uploaded_.wait();
+        const Result<uint32_t> generation = co_await check_writer();
+        if (generation != collecting_writer_->generation() || collecting_writer_ != writer_ ||
+            !may_delete_ || background_.is_stopped())
+            co_return fail(ErrorCode::would_block);
+        co_return Status();
     }
 
     Task<> audit_segments() {
@@ -269,9 +293,10 @@ private:
                 const Status updated = co_await update_points(*generation);
                 status_.report(Activity::write_point, updated);
                 co_await publish_point(*generation);
-                if (updated && may_delete_ && writer_ && writer_->is_collection_due()) {
-                    const Status collected = co_await collect();
-                    status_.report(Activity::collect, collected);
+                if (updated && may_delete_ && !collecting_writer_ && writer_ &&
+                    writer_->is_collection_due()) {
+                    const Status started = co_await start_collection();
+                    if (!started) status_.report(Activity::collect, started);
                 }
             }
             (void)co_await background_.wait(reported_, runtime().now() + intervals().tick);
@@ -300,7 +325,7 @@ private:
             co_return Status();
         }
         if (!writer_ || writer_->generation() != generation) {
-            writer_.emplace(
+            writer_ = std::make_shared<PointWriter>(
                 services_, *store_, known_,
                 remote::BackupName{.generation = generation, .writer = packs_->writer()});
             next_poll_ = now;
@@ -385,7 +410,7 @@ private:
         if (!point || generation != point->name.generation ||
             remote::is_behind(services_.metadata.image(), *point))
             co_return fail(ErrorCode::would_block);
-        CO_TRY_STATUS(co_await packs_->flush(*store_));
+        CO_TRY_STATUS(co_await upload_packs());
         // The leaderships may have changed.
         if (point->barrier != 0) co_await note_barrier(point->barrier);
         CopyRound round{*point, *packs_, std::exchange(owes_report_, true)};
@@ -402,13 +427,21 @@ private:
                 (void)co_await background_.sleep_for(std::clamp<Duration>(
                     quota_free_at_ - runtime().now(), milliseconds(1), intervals().tick));
         }
-        CO_TRY_STATUS(co_await packs_->flush(*store_));
+        CO_TRY_STATUS(co_await upload_packs());
         CO_TRY_STATUS(co_await write_report(round));
         owes_report_ = false;
         retry_at_.reset();
         if (round.is_incomplete) retry_at_ = runtime().now() + (intervals().round / 3);
         status_.report(Activity::copy, round.first_error);
         co_return has_more;
+    }
+
+    Task<Status> upload_packs() {
+        is_uploading_ = true;
+        const Status uploaded = co_await packs_->flush(*store_);
+        is_uploading_ = false;
+        uploaded_.notify_all();
+        co_return uploaded;
     }
 
     /// Returns whether copies are left.
@@ -426,7 +459,7 @@ private:
             apply_quota(round);
             if (!packs_->is_full()) continue;
             round.has_filled_packs = true;
-            CO_TRY_STATUS(co_await packs_->flush(*store_));
+            CO_TRY_STATUS(co_await upload_packs());
         }
         co_return has_more;
     }
@@ -520,10 +553,14 @@ private:
     int64_t clock_correction_ms_ = 0;
     bool is_point_awaited_ = false;
     std::optional<remote::PackWriter> packs_;
+    bool is_uploading_ = false;
+    Event uploaded_{runtime()};
     KnownPoints known_;
     std::optional<Instant> listed_at_;
     std::optional<Instant> expects_point_since_;
-    std::optional<PointWriter> writer_;
+    std::shared_ptr<PointWriter> writer_;
+    /// A collection keeps its writer alive after this broker has stopped writing points.
+    std::shared_ptr<PointWriter> collecting_writer_;
     Instant next_poll_;
     Event reported_{runtime()};
     metadata::ConfigValues reported_retention_;

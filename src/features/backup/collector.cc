@@ -2,6 +2,7 @@
 #include "features/backup/collector.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <ranges>
 #include <string_view>
@@ -24,6 +25,8 @@ constexpr size_t kPointReadsPerPass = 16;
 constexpr size_t kErasuresPerPass = 128;
 constexpr size_t kListReadsPerPass = 1024;
 constexpr int64_t kListedPacksPerInterval = 32'000;
+/// A pass starts reads of points for this long, and likewise reads of lists. The next pass continues them.
+constexpr Duration kReadTimePerPass = std::chrono::seconds(2);
 
 using ListState = remote::PartLists::State;
 
@@ -74,12 +77,12 @@ bool Collector::is_purged(const std::string& key) const {
     return !purged_.empty() && purged_.contains(remote::topic_of_key(key).value_or(Uuid()));
 }
 
-Task<Result<bool>> Collector::run(remote::PointList& list,
-                                  const remote::RestorePoint& newest,
-                                  const Reports& reports,
-                                  SegmentAudit audit,
-                                  WallTime now,
-                                  Duration interval) {
+Task<Result<bool>> Collector::plan(remote::PointList& list,
+                                   const remote::RestorePoint& newest,
+                                   const Reports& reports,
+                                   SegmentAudit audit,
+                                   WallTime now,
+                                   Duration interval) {
     auto note_audit = [&] {
         history_.set_missing_segments(audit.missing);
         return true;
@@ -115,17 +118,23 @@ Task<Result<bool>> Collector::run(remote::PointList& list,
         history_.keep_only(list);
         return take_unused(packs, reports, reported, newest.name.generation, now);
     };
-    std::vector<std::string> unused = co_await run_on_worker(store_.runtime(), find_unused);
-    CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
-    if (may_have_heads_) CO_TRY_STATUS(co_await remove_heads(list, retention_ms, now));
+    planned_removals_ = co_await run_on_worker(store_.runtime(), find_unused);
+    if (may_have_heads_) CO_TRY_STATUS(co_await plan_head_removals(list, retention_ms, now));
     advance_horizon(list, interval);
     auto find_due = [&] { return find_erasures(packs, list, reported); };
-    const std::vector<Erasure> due = co_await run_on_worker(store_.runtime(), find_due);
+    planned_erasures_ = co_await run_on_worker(store_.runtime(), find_due);
+    co_return planned_erasures_.size() < kErasuresPerPass;
+}
+
+Task<Status> Collector::delete_planned(DeletionGuard& guard) {
+    std::vector<std::string> unused = std::exchange(planned_removals_, {});
+    const std::vector<Erasure> due = std::exchange(planned_erasures_, {});
+    CO_TRY_STATUS(co_await guard.admit_deletion());
+    CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
     Status first_damage;
-    auto erase = [&](size_t i) { return erase_in(due[i], first_damage); };
+    auto erase = [&](size_t i) { return erase_in(due[i], guard, first_damage); };
     CO_TRY_STATUS(co_await fan_out(store_.runtime(), due.size(), 2, erase));
-    CO_TRY_STATUS(first_damage);
-    co_return due.size() < kErasuresPerPass;
+    co_return first_damage;
 }
 
 std::vector<remote::TailRoot> Collector::all_roots(const Reported& reported) const {
@@ -136,6 +145,7 @@ std::vector<remote::TailRoot> Collector::all_roots(const Reported& reported) con
 }
 
 Task<Result<bool>> Collector::read_lists(const Reported& reported) {
+    std::optional<Instant> deadline;
     for (size_t reads = 0; reads < kListReadsPerPass;) {
         auto find_unread = [&] {
             std::set<remote::TailPart> found;
@@ -149,11 +159,19 @@ Task<Result<bool>> Collector::read_lists(const Reported& reported) {
         };
         const auto unread = co_await run_on_worker(store_.runtime(), find_unread);
         if (unread.empty()) co_return true;
-        auto read = [&](size_t i) { return store_.read_part_list(unread[i], lists_); };
+        // The time counts from the first read, so each pass makes progress.
+        if (!deadline) deadline = store_.runtime().now() + kReadTimePerPass;
+        if (store_.runtime().now() >= *deadline) break;
+        auto read = [&](size_t i) { return read_list(unread[i], *deadline); };
         CO_TRY_STATUS(co_await fan_out(store_.runtime(), unread.size(), 4, read));
         reads += unread.size();
     }
     co_return false;
+}
+
+Task<Status> Collector::read_list(remote::TailPart list, Instant deadline) {
+    if (store_.runtime().now() >= deadline) co_return Status();
+    co_return co_await store_.read_part_list(std::move(list), lists_);
 }
 
 /// A list stands for what it names, since the leaders do not read it.
@@ -170,10 +188,11 @@ void Collector::find_missing(const std::vector<ObjectInfo>& packs) {
 }
 
 Task<Result<bool>> Collector::read_points(const remote::PointList& list) {
+    const Instant deadline = store_.runtime().now() + kReadTimePerPass;
     size_t reads = 0;
     for (const auto& [name, size] : list.points) {
         if (history_.knows(name)) continue;
-        if (++reads > kPointReadsPerPass) co_return false;
+        if (++reads > kPointReadsPerPass || store_.runtime().now() >= deadline) co_return false;
         const auto point = co_await store_.read_point(name, size);
         if (!point && !remote::is_damage(point.error())) co_return std::unexpected(point.error());
         if (point) {
@@ -292,7 +311,10 @@ std::vector<Collector::Erasure> Collector::find_erasures(const std::vector<Objec
 }
 
 /// A corrupt pack holds up no other.
-Task<Status> Collector::erase_in(const Erasure& erasure, Status& first_damage) {
+Task<Status> Collector::erase_in(const Erasure& erasure,
+                                 DeletionGuard& guard,
+                                 Status& first_damage) {
+    CO_TRY_STATUS(co_await guard.admit_deletion());
     const Status erased =
         co_await remote::erase_in_pack(store_, erasure.pack, {purged_, erasure.kept});
     if (!erased && !remote::is_damage(erased.error())) co_return erased;
@@ -304,9 +326,9 @@ Task<Status> Collector::erase_in(const Erasure& erasure, Status& first_damage) {
 
 /// The backup of version 0.3 expires like a point before the first, but only where even the oldest
 /// point has replaced it.
-Task<Status> Collector::remove_heads(const remote::PointList& list,
-                                     int64_t retention_ms,
-                                     WallTime now) {
+Task<Status> Collector::plan_head_removals(const remote::PointList& list,
+                                           int64_t retention_ms,
+                                           WallTime now) {
     const metadata::ImagePtr image = services_.metadata.image_pointer();
     const bool is_upgraded = metadata::first_node_below(*image, metadata::kTrashLevel) == kNoBroker;
     const auto [name, size] = *list.points.begin();
@@ -339,7 +361,8 @@ Task<Status> Collector::remove_heads(const remote::PointList& list,
         return keys;
     };
     std::vector<std::string> unused = co_await run_on_worker(store_.runtime(), find_unused);
-    co_return co_await store_.remove(std::move(unused));
+    std::ranges::move(unused, std::back_inserter(planned_removals_));
+    co_return Status();
 }
 
 }  // namespace ottla::backup

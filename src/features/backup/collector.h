@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Collector: expires restore points, deletes what no point names, and erases in the shared packs that stay
-// what no point names there, and purged topics. It runs between
-// two points of the same writer, in passes of bounded length. Tiering deletes the segments.
+// what no point names there, and purged topics. Tiering deletes the segments.
+//
+// A pass has two phases. `plan` runs between two points of the same writer, so it limits the time of its reads.
+// `delete_planned` can take minutes, so the writer goes on with its points meanwhile. Passes do not overlap.
 //
 // Invariants: it deletes nothing before it has read every point and its lists, and a point before its packs. A pack that no
 // point has named yet goes only when a later report of its writer has dropped it, or after an hour.
@@ -28,19 +30,29 @@ using Reports = std::map<uint64_t, remote::BackupReport>;
 /// After this, a report that is merged and a pack that nothing names are left over from a dead process.
 inline constexpr int64_t kLeftoverAgeMs = 3'600'000;
 
+class DeletionGuard {
+public:
+    virtual ~DeletionGuard() = default;
+    /// Returns when the next deletion or erasure may start. It fails once this broker may no longer delete.
+    virtual Task<Status> admit_deletion() = 0;
+};
+
 class Collector {
 public:
     Collector(const broker::Services& services, remote::BackupStore& store)
         : services_(services), store_(store) {}
 
     Task<> add(const remote::RestorePoint& point);
-    /// `list` was made after `reports` were read, and loses the points that expire. Returns whether all is done.
-    Task<Result<bool>> run(remote::PointList& list,
-                           const remote::RestorePoint& newest,
-                           const Reports& reports,
-                           SegmentAudit audit,
-                           WallTime now,
-                           Duration interval);
+    /// `list` was made after `reports` were read, and loses the points that expire.
+    /// Returns whether the plan has all the work that is due.
+    Task<Result<bool>> plan(remote::PointList& list,
+                            const remote::RestorePoint& newest,
+                            const Reports& reports,
+                            SegmentAudit audit,
+                            WallTime now,
+                            Duration interval);
+    /// Follows each `plan`, also a failed one. It touches nothing that `add` and the accessors use.
+    Task<Status> delete_planned(DeletionGuard& guard);
     /// How many intervals to wait after a pass. Each lists all packs.
     [[nodiscard]] int64_t pace() const { return pace_; }
 
@@ -70,6 +82,7 @@ private:
     Task<Result<bool>> read_points(const remote::PointList& list);
     [[nodiscard]] std::vector<remote::TailRoot> all_roots(const Reported& reported) const;
     Task<Result<bool>> read_lists(const Reported& reported);
+    Task<Status> read_list(remote::TailPart list, Instant deadline);
     void find_missing(const std::vector<ObjectInfo>& packs);
     Task<Status> expire_points(remote::PointList& list,
                                std::vector<ObjectInfo>& packs,
@@ -85,8 +98,10 @@ private:
     std::vector<Erasure> find_erasures(const std::vector<ObjectInfo>& packs,
                                        const remote::PointList& list,
                                        const Reported& reported);
-    Task<Status> erase_in(const Erasure& erasure, Status& first_damage);
-    Task<Status> remove_heads(const remote::PointList& list, int64_t retention_ms, WallTime now);
+    Task<Status> erase_in(const Erasure& erasure, DeletionGuard& guard, Status& first_damage);
+    Task<Status> plan_head_removals(const remote::PointList& list,
+                                    int64_t retention_ms,
+                                    WallTime now);
 
     const broker::Services& services_;
     remote::BackupStore& store_;
@@ -103,6 +118,8 @@ private:
     Instant next_horizon_at_;
     /// By shared pack: how many extents its last erasure has left.
     std::map<std::string, size_t> kept_counts_;
+    std::vector<std::string> planned_removals_;
+    std::vector<Erasure> planned_erasures_;
     int64_t pace_ = 1;
     bool may_have_heads_ = true;
 };

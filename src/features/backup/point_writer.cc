@@ -266,7 +266,7 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Ins
         CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
         point_records_ = records_;
         co_await collector_.add(next.point);
-        if (next.point.purged != before->purged) next_collection_ = Instant();
+        if (next.point.purged != before->purged) has_new_purges_ = true;
         next_update_ = std::max(next_update_, runtime.now() + pause_after(next.bytes.size()));
         points.emplace(next.point.name, next.bytes.size());
         known_.newest = std::make_shared<const remote::RestorePoint>(std::move(next.point));
@@ -275,17 +275,31 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Ins
     co_return Status();
 }
 
-Task<Status> PointWriter::collect(Duration interval, SegmentAudit audit, WallTime earliest) {
+Task<CollectionPlan> PointWriter::plan_collection(Duration interval,
+                                                  SegmentAudit audit,
+                                                  WallTime earliest) {
+    has_new_purges_ = false;
     next_collection_ = store_.runtime().now() + (interval / 4);
-    CO_TRY_STATUS(co_await known_.refresh(store_));
+    CollectionPlan plan{.pause = interval / 4};
+    plan.outcome = co_await known_.refresh(store_);
+    if (!plan.outcome) co_return plan;
     has_changes_ = true;  // The next point tells the brokers what is kept and what is missing.
     const remote::RestorePointPtr newest = known_.newest;
-    if (!newest || newest->name.writer != writer_.writer) co_return Status();
-    CO_TRY(const bool is_done, co_await collector_.run(known_.list, *newest, reports_,
-                                                       std::move(audit), earliest, interval));
-    CO_TRY_STATUS(co_await store_.remove(std::exchange(old_reports_, {})));
-    next_collection_ =
-        is_done ? store_.runtime().now() + (interval * collector_.pace()) : Instant();
+    if (!newest || newest->name.writer != writer_.writer) co_return plan;
+    const Result<bool> is_complete = co_await collector_.plan(known_.list, *newest, reports_,
+                                                              std::move(audit), earliest, interval);
+    if (!is_complete) co_return CollectionPlan{std::unexpected(is_complete.error())};
+    plan.old_reports = std::exchange(old_reports_, {});
+    plan.pause = *is_complete ? interval * collector_.pace() : Duration::zero();
+    co_return plan;
+}
+
+Task<Status> PointWriter::finish_collection(CollectionPlan plan, DeletionGuard& guard) {
+    const Status deleted = co_await collector_.delete_planned(guard);
+    CO_TRY_STATUS(plan.outcome);
+    CO_TRY_STATUS(deleted);
+    CO_TRY_STATUS(co_await store_.remove(std::move(plan.old_reports)));
+    next_collection_ = store_.runtime().now() + plan.pause;
     co_return Status();
 }
 

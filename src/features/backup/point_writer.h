@@ -24,6 +24,13 @@ struct KnownPoints {
     Task<Status> refresh(remote::BackupStore& store);
 };
 
+struct CollectionPlan {
+    Status outcome;
+    std::vector<std::string> old_reports;
+    /// The time from the end of this pass to the next, if this pass succeeds.
+    Duration pause{};
+};
+
 class PointWriter {
 public:
     PointWriter(const broker::Services& services,
@@ -43,10 +50,12 @@ public:
     /// `time`: the cluster's time at `measured`. This node's clock may step while the store is read.
     Task<Status> update(bool is_due, bool may_purge, WallTime time, Instant measured);
     [[nodiscard]] bool is_collection_due() const {
-        return !has_changes_ && store_.runtime().now() >= next_collection_;
+        return !has_changes_ && (has_new_purges_ || store_.runtime().now() >= next_collection_);
     }
-    /// The next one is due `interval` after a complete pass.
-    Task<Status> collect(Duration interval, SegmentAudit audit, WallTime earliest);
+    /// The first phase of a pass (collector.h). The next pass is due `interval` after a complete one.
+    Task<CollectionPlan> plan_collection(Duration interval, SegmentAudit audit, WallTime earliest);
+    /// The second phase, which may overlap with `read_reports` and `update`. Returns the errors of both.
+    Task<Status> finish_collection(CollectionPlan plan, DeletionGuard& guard);
 
 private:
     struct Draft {
@@ -81,6 +90,7 @@ private:
     Buffer records_;
     Buffer point_records_;
     bool may_purge_ = false;
+    bool has_new_purges_ = false;
     bool has_changes_ = true;
     Instant next_update_;
     Instant next_collection_;
