@@ -292,13 +292,13 @@ void ClusterFaults::damage_segment(Fault fault, SimDisk& disk) {
     const uint64_t at = random_.between(begin + batch_layout::kAttributes, end - 1);
     cluster_.world.note(fmt::format("{} is damaged at byte {}", path, at));
     if (fault == Fault::flip_bit) {
-        disk.flip_bit(path, at, static_cast<unsigned>(random_.below(8)));
+        disk.flip_bit_and_evict(path, at, static_cast<unsigned>(random_.below(8)));
         return;
     }
     for (uint64_t i = at; i < end; ++i) {
         const std::bitset<8> differs(static_cast<uint8_t>(bytes[i] ^ bytes[i - at]));
         for (unsigned bit = 0; bit < differs.size(); ++bit) {
-            if (differs[bit]) disk.flip_bit(path, i, bit);
+            if (differs[bit]) disk.flip_bit_and_evict(path, i, bit);
         }
     }
 }

@@ -273,4 +273,15 @@ void FileContent::flip_bit_on_disk(uint64_t position, unsigned bit) {
     lost_.insert(position / kPage);
 }
 
+bool FileContent::is_cached(uint64_t position, uint64_t length) const {
+    const auto first = evicted_.lower_bound(position / kPage);
+    return first == evicted_.end() || *first * kPage >= position + length;
+}
+
+bool FileContent::page_in(uint64_t position, uint64_t length) {
+    const bool was_cached = is_cached(position, length);
+    while (!is_cached(position, length)) evicted_.erase(evicted_.lower_bound(position / kPage));
+    return !was_cached;
+}
+
 }  // namespace ottla::sim

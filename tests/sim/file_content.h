@@ -70,6 +70,12 @@ public:
     /// The same in a clean page, whose copy in the page cache stays as it was.
     void flip_bit_on_disk(uint64_t position, unsigned bit);
 
+    /// The page of that byte leaves the page cache until `page_in`.
+    void evict(uint64_t position) { evicted_.insert(position / kPage); }
+    [[nodiscard]] bool is_cached(uint64_t position, uint64_t length) const;
+    /// Returns whether a page of that range had to come from the disk.
+    bool page_in(uint64_t position, uint64_t length);
+
 private:
     using Bytes = std::array<std::byte, kPage>;
     struct State {
@@ -100,6 +106,7 @@ private:
     std::map<uint64_t, Page> pages_;
     std::set<uint64_t> dirty_;
     std::set<uint64_t> lost_;
+    std::set<uint64_t> evicted_;
     uint64_t size_ = 0;
     uint64_t durable_size_ = 0;
     std::vector<SizeChange> sizes_;  ///< since the last sync

@@ -19,7 +19,7 @@ namespace {
 void flip_a_bit(SimDisk& disk) {
     const std::string path = "/data/out-0/00000000000000000000.log";
     if (disk.contents(path).value_or("").size() > kBatchHeaderBytes)
-        disk.flip_bit(path, kBatchHeaderBytes, 1);
+        disk.flip_bit_and_evict(path, kBatchHeaderBytes, 1);
 }
 
 /// The operator confirms the loss, or the node would not start.

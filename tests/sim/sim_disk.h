@@ -206,6 +206,10 @@ public:
     /// Puts a file there, durable, as if it had always been.
     void put(const std::string& path, std::string_view bytes);
     bool flip_bit(const std::string& path, uint64_t position, unsigned bit);
+    /// The disk of a running broker decays. Memory does not, so the bit shows because its page has left the cache.
+    void flip_bit_and_evict(const std::string& path, uint64_t position, unsigned bit) {
+        if (flip_bit(path, position, bit)) find(path)->content.evict(position);
+    }
     /// The page cache keeps the right byte.
     void flip_bit_on_disk(const std::string& path, uint64_t position, unsigned bit) {
         find(path)->content.flip_bit_on_disk(position, bit);

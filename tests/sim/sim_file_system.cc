@@ -87,6 +87,7 @@ public:
         CHECK(!options_.direct, "a direct file has nothing cached");
         SimDisk& disk = files_.disk_;
         if (disk.random().chance(disk.faults.cache_miss)) return fail(ErrorCode::would_block);
+        if (!node_->content.is_cached(position, into.size())) return fail(ErrorCode::would_block);
         node_->content.evict_lost(disk.faults.eviction, disk.random());
         return node_->content.read(position, into);
     }
@@ -226,12 +227,14 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
             }
             const std::span<std::byte> into(op.into->data() + op.into_offset, op.length);
             CHECK(op.into_offset + op.length <= op.into->capacity(), "a read fits its block");
-            const FileContent& content = call.node->content;
-            op.transferred = op.work && op.work->cache_use == CacheUse::none
-                                 ? content.read_disk(op.position, into)
-                                 : content.read(op.position, into);
+            FileContent& content = call.node->content;
+            const bool uses_cache = !op.work || op.work->cache_use != CacheUse::none;
+            op.transferred =
+                uses_cache ? content.read(op.position, into) : content.read_disk(op.position, into);
+            const bool has_missed = uses_cache && content.page_in(op.position, op.length);
             disk.read_bytes[path] += op.transferred;
-            if (op.work) op.work->came_from_disk = disk.random().chance(disk.faults.cache_bypass);
+            if (op.work)
+                op.work->came_from_disk = disk.random().chance(disk.faults.cache_bypass) || has_missed;
             op.run_work();
             return {};
         }

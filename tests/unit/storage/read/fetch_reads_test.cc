@@ -346,6 +346,19 @@ TEST(MappedRead, AMissEndsTheTrustInTheRestOfTheSegment) {
     EXPECT_TRUE(cached.verifies(Offset{60}));
 }
 
+TEST(MappedRead, ATrustedPageThatComesBackCorruptFromTheDiskIsNotSent) {
+    CachedLog cached;
+    ASSERT_FALSE(cached.verifies(Offset{0}));
+    cached.bench.disk().flip_bit_and_evict(kDirectory + "/topic-0/00000000000000000000.log", 20'000,
+                                           0);
+    for (const char* const page : {"evicted", "cached again"}) {
+        const auto read = cached.bench.run(cached.log->read_cold(
+            Offset{0}, kFetchBytes, Offset{100}, true, ReadUse::fetch_unread));
+        EXPECT_FALSE(read) << page;
+    }
+    EXPECT_EQ(cached.damage_reports, 1);
+}
+
 TEST(MappedRead, NothingIsPrefetchedThatCanBeMapped) {
     CachedLog cached;
     cached.log->prefetch_cold(Offset{20}, kFetchBytes, Offset{100}, ReadUse::fetch_unread);
