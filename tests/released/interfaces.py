@@ -8,7 +8,7 @@ import subprocess
 
 import archive
 import subjects
-from contents import line
+from contents import consume, line
 from deployment import Deployment
 from messages import APIS
 
@@ -43,6 +43,7 @@ def busy_cluster(directory, features):
         cluster = Deployment(directory, 3, *OPTIONAL_FEATURES, features=features, tls=True, dynamic=True, replicas=2)
     with cluster:
         subjects.write(cluster)
+        consume(cluster, "orders", 0, start=0, end=1, isolation=0)  # Some metrics appear with a client's first fetch.
         yield cluster
 
 
