@@ -64,5 +64,14 @@ def files_with(directory, pattern, text):
     return [path for path in directory.glob(pattern) if path.is_file() and text in path.read_bytes()]
 
 
+def find_missing(directory, patterns):
+    return next((f"there is no {pattern}" for pattern in patterns if not any(directory.glob(pattern))), None)
+
+
+def find_missing_metadata(directory, keys):
+    missing = [key for key in keys if not files_with(directory, "node-1/__cluster_metadata-0/*.log", key)]
+    return f"the metadata log lacks {missing}" if missing else None
+
+
 def is_only_in_journals(directory, text):
     return bool(files_with(directory, "*/.ottla-journal-*", text)) and not files_with(directory, "*/*/*.log", text)

@@ -10,7 +10,7 @@ import tempfile
 import archive
 import remote_store
 from contents import LOG_END, line, list_offset
-from deployment import Deployment, expect
+from deployment import CONTINUOUS_BACKUP, Deployment, expect
 
 COPIED_TOPICS = ["compacted", "_schemas", "__consumer_offsets", "__share_group_state"]
 RESTORED_KINDS = {"cluster", "topic", "config", "quota", "user", "login", "fetch", "acl", "offset-at"}
@@ -22,7 +22,7 @@ ARCHIVE TIME GENERATION TOPICS OFFSETS WHOLE HELD TOPIC-PARTITION:START:END,..."
 def restore(node, *options):
     done = node.run_offline("restore", *options)
     expect(done.returncode == 0, f"restore {options} failed on node {node.number}: {done.stderr}")
-    return json.loads(done.stdout)
+    return json.loads(done.stdout or "null")
 
 
 def expect_complete(cluster, topics=COPIED_TOPICS):
@@ -64,7 +64,14 @@ def as_restored_today(lines):
     return set(lines) - {f"max-schema-id {highest}"} | {f"max-schema-id {int(highest) + 100_000}"} | paused
 
 
-def expect_restored(original, restored):
+def committed_records(lines):
+    """Without the producer ids, which the backup of a plain topic lacks, and without the topics that are left out."""
+    left_out = {row[1] for row in archive.rows(lines, "config") if row[2:] == ["ottla.backup.enable", "false"]}
+    records = [row for row in archive.rows(lines, "record") if row[0] not in left_out and row[3] == "committed"]
+    return {line("record", *row[:-1]) for row in records}
+
+
+def expect_restored(original, restored, features):
     """The lines of the original cluster that docs/RESTORE.md promises are among the restored ones."""
     [[_, _, last_uploaded]] = archive.rows(original, "tiers")
 
@@ -74,4 +81,8 @@ def expect_restored(original, restored):
         return kind in RESTORED_KINDS or (kind, name) == ("offset", remote_store.READER)
 
     missing = {text for text in original if is_promised(*text.split())} - set(restored)
+    if CONTINUOUS_BACKUP in features:
+        missing |= committed_records(original) - committed_records(restored)
+        [[_, local_start, _]] = archive.rows(restored, "tiers")
+        expect(int(local_start) > int(last_uploaded) + 1, "the restored tail has yet to become a remote segment")
     expect(not missing, f"not restored: {sorted(missing)}")

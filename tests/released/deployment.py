@@ -53,6 +53,7 @@ SECURITY = [
 REMOTE_STORE, REGISTRY, REST_PROXY = "ottla.remote.storage", "schema.registry.listener", "ottla.rest.listener"
 TRASH, RESTORE_POINTS = "ottla.trash.retention.ms", "ottla.backup.retention.ms"
 MIRRORS = TRASH  # They came with the same release, and have no broker setting.
+CONTINUOUS_BACKUP = "ottla.backup.continuous"
 CENTURY_MS = 100 * 365 * 86_400_000
 REMOTE_STORE_SETTINGS = [
     "remote.log.manager.task.interval.ms=200",
@@ -177,9 +178,10 @@ class Deployment(contextlib.ExitStack):
 
     def kill(self):
         """All at the same moment: no node sees another one die."""
-        for node in self.nodes:
+        running = [node for node in self.nodes if node.process]
+        for node in running:
             node.process.send_signal(signal.SIGSTOP)
-        for node in self.nodes:
+        for node in running:
             node.kill()
         self.disconnect()
 

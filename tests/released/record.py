@@ -25,7 +25,9 @@ import recovery
 import relaxed
 import remote_store
 import subjects
-from deployment import OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect
+import tails
+import takeover
+from deployment import CONTINUOUS_BACKUP, OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect
 from workload import LAST_VALUE
 
 # The metadata log keeps the nodes' addresses, and a restored node may dial them before its peers register again.
@@ -58,6 +60,9 @@ def write_data(count, how, features, directory):
         lines = workload.write_last(settled)
         if relaxed.applies_to(cluster):
             lines = relaxed.write_last(cluster, lines)
+        if how == "stopped" and CONTINUOUS_BACKUP in features:
+            topics = [*backup.COPIED_TOPICS, *(name for name, _ in archive.rows(lines, "topic"))]
+            eventually(lambda: backup.expect_complete(cluster, topics))
         cluster.kill() if how == "killed" else cluster.stop()
     assert len(list(directory.glob("node-1/orders-0/*.log"))) > 2, "orders-0 has too few segments"
     if remote_store.FEATURE in features:
@@ -103,13 +108,13 @@ def record_data(folder, name, heading, write):
     sys.exit(f"{name} was discarded {ATTEMPTS} times")
 
 
-def record_backup(folder, name, features):
+def record_backup(folder, name, features, expect_restored=backup.expect_restored):
     """What the release itself restores from the store in that archive."""
     original = archive.read_list(folder / f"{name}.txt")
 
     def read(cluster):
         lines = subjects.read(cluster)
-        backup.expect_restored(original, lines)
+        expect_restored(original, lines, features)
         return lines
 
     with tempfile.TemporaryDirectory() as path:
@@ -206,8 +211,10 @@ def main():
     for incident in subjects.INCIDENTS:
         if incident.FEATURE in features:
             record_data(folder, incident.NAME, incident.HEADING, functools.partial(write_incident, incident))
+    if tails.FEATURE in features:
+        record_backup(folder, tails.NAME, tails.FEATURES, tails.expect_restored)
     if RESTORE_POINTS in features:
-        names = ["three-nodes-stopped", recovery.NAME]
+        names = ["three-nodes-stopped", *(one.NAME for one in (recovery, takeover) if one.FEATURE in features)]
         lines = [text for name in names for text in backup.point_lines(folder, name, features)]
         archive.write_list(folder / "restore-points.txt", backup.POINTS_HEADING, lines)
     with tempfile.TemporaryDirectory() as path, interfaces.busy_cluster(pathlib.Path(path), features) as cluster:

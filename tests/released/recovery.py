@@ -4,6 +4,7 @@ metadata log, a log that is set aside, and a held restore point."""
 
 import shutil
 
+import archive
 import backup
 import contents
 import trash
@@ -50,7 +51,7 @@ def read(cluster):
 
 
 def find_flaw(directory):
-    return next((f"there is no {pattern}" for pattern in FILES if not any(directory.glob(pattern))), None)
+    return archive.find_missing(directory, FILES)
 
 
 def continue_work(cluster, lines):

@@ -14,6 +14,7 @@ import interfaces
 import relaxed
 import remote_store
 import subjects
+import tails
 import workload
 from archive import rows
 from deployment import Deployment, eventually, expect
@@ -107,11 +108,13 @@ class Data(Release):
         current = [text for name in names for text in backup.point_lines(self.folder, name, self.features())]
         self.assertCountEqual(current, released)
 
-    def check_backup(self, name):
+    def check_backup(self, name, features):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with backup.restored_cluster(self.folder / f"{name}.tar.xz", directory, self.features()) as cluster:
+        with backup.restored_cluster(self.folder / f"{name}.tar.xz", directory, features) as cluster:
             expected = self.expect_contents(cluster, backup.as_restored_today(self.lines(f"restored-{name}")))
-            self.expect_contents(cluster, workload.append(cluster, expected, remote_store.TOPIC, b"afterwards"))
+            for topic in (remote_store.TOPIC, "orders"):
+                expected = workload.append(cluster, expected, topic, b"afterwards")
+            self.expect_contents(cluster, expected)
 
     def continue_work(self, cluster, expected):
         """The release's clients carry on. Returns the new contents."""
@@ -244,13 +247,15 @@ class FeatureLevels(unittest.TestCase):
 def add_test_cases(folder):
     def data_test(name):
         source = name.removeprefix("restored-")
-        return lambda self: self.check_archive(name) if source == name else self.check_backup(source)
+        return lambda self: self.check_archive(name) if source == name else self.check_backup(source, self.features())
 
     names = [path.stem for path in folder.glob("*-node*.txt")]
     data_tests = {f"test_{name.replace('-', '_')}": data_test(name) for name in names}
     for incident in subjects.INCIDENTS:
         if (folder / f"{incident.NAME}.txt").exists():
             data_tests[f"test_{incident.__name__}"] = lambda self, incident=incident: self.check_incident(incident)
+    if (folder / f"restored-{tails.NAME}.txt").exists():
+        data_tests["test_restored_tails"] = lambda self: self.check_backup(tails.NAME, tails.FEATURES)
     if (folder / "restore-points.txt").exists():
         data_tests["test_restore_points"] = Data.check_restore_points
     http_tests = {"test_http_requests": Interfaces.check_http_requests} if (folder / "requests.txt").exists() else {}

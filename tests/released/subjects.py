@@ -10,7 +10,10 @@ starts and ends the cluster of its `deployment(directory)`, and returns all line
 files lack.
 """
 
+import console_events
 import contents
+import degraded
+import failover
 import mirroring
 import queues
 import recovery
@@ -18,11 +21,13 @@ import relaxed
 import remote_store
 import schemas
 import shared_commits
+import tails
+import takeover
 import trash
 from workload import Workload, create_topic
 
 SUBJECTS = [remote_store, schemas, queues, trash, mirroring]
-INCIDENTS = [shared_commits, recovery]
+INCIDENTS = [shared_commits, recovery, tails, takeover, degraded, failover, console_events]
 
 
 def of(cluster):
