@@ -8,12 +8,14 @@ import pathlib
 import tempfile
 import unittest
 
+import mirrors
 import old_release
 from harness import OTTLA, Broker, cli, run
-from local_cluster import states, wait_until
+from local_cluster import ask, states, wait_until
 from tiered import (
     CONTINUOUS,
     FAST,
+    TIERED,
     consume,
     create,
     doctor,
@@ -24,6 +26,7 @@ from tiered import (
     restore,
     three_nodes,
     wait_for_backup,
+    wait_until_remote,
 )
 
 OLD = old_release.program()
@@ -96,11 +99,12 @@ class Backup(BackupCase):
 
 @unittest.skipUnless(old_release.RELEASE == "0.4.0", "it follows the steps for going back to 0.4.0")
 class BackupOfEveryTopic(BackupCase):
-    def roll(self, cluster, program):
+    def roll(self, cluster, program, after_restart=lambda: None):
         for node in cluster.nodes:
             use(node, program).restart("stop")
             wait_until(lambda: set(states(cluster).values()) == {"good"})
             self.write(cluster, 1)
+            after_restart()
 
     def rehearsed(self, *topics):
         drill = Broker(*CONTINUOUS, self.setting)
@@ -115,6 +119,12 @@ class BackupOfEveryTopic(BackupCase):
             with contextlib.suppress(FileNotFoundError):
                 formats.add(int.from_bytes(path.read_bytes()[:2]))
         return formats
+
+    def prepare_going_back(self, cluster):
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.continuous=off")
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.retention.ms=0")
+        wait_until(lambda: self.point_formats() == {1})
+        cli(cluster, "config", "alter", "brokers", "--unset=ottla.backup.retention.ms")
 
     def test_plain_topics_need_one_setting_and_the_way_back_one_step(self):
         cluster = three_nodes(self.setting, base=CONTINUOUS)
@@ -133,16 +143,75 @@ class BackupOfEveryTopic(BackupCase):
         self.assertEqual(self.rehearsed("plain", "open"), [["old"], ["old"]])
         self.assertIn(2, self.point_formats())
 
-        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.continuous=off")
-        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.retention.ms=0")
-        wait_until(lambda: self.point_formats() == {1})
-        cli(cluster, "config", "alter", "brokers", "--unset=ottla.backup.retention.ms")
+        self.prepare_going_back(cluster)
         self.roll(cluster, OLD)
         lose_disks(*cluster.nodes)
         for node in cluster.nodes:
             run(OLD, "restore", *node.command()[2:], "--force")
         cluster.__enter__()
         self.assert_has_all(cluster)
+
+    def test_a_mirror_and_the_trash_stay_in_use_there_and_back(self):
+        """0.4.0 creates the mirror and fills the trash. Each restart then finds a plain and a tiered topic there."""
+        trashed, values = {"plain": [], "tiered": TIERED}, []
+
+        def write_and_delete():
+            values.append(f"value-{len(values)}")
+            produce(source, "mirrored", values[-1:])
+            consume(source, "mirrored", "--group", "reader")
+            for topic in trashed:
+                produce(cluster, topic, values[-1:])
+            wait_until_remote(cluster, "tiered")
+            for topic in trashed:
+                cli(cluster, "topic", "delete", topic)
+
+        def is_mirrored():
+            offsets = [row["offset"] for row in ask(cluster, "group", "describe", "reader")]
+            return consume(cluster, "mirrored") == values and offsets == [len(values)]
+
+        def check():
+            wait_until(lambda: [row["complete"] for row in ask(cluster, "topic", "trash")] == [True] * len(trashed))
+            for topic in trashed:
+                cli(cluster, "topic", "undelete", topic)
+                self.assertEqual(consume(cluster, topic), values)
+            self.assertIn("ottla.deletion.protection", mirrors.failure(cluster, "topic delete table"))
+            wait_until(lambda: mirrors.group_states(cluster) == {"reader": "mirrored"} and is_mirrored())
+
+        def use_both():
+            check()
+            cli(cluster, "topic", "elect-leaders", check=False)
+            write_and_delete()
+
+        source, cluster = self.enterContext(Broker(*CONTINUOUS)), three_nodes(self.setting, base=CONTINUOUS)
+        for node in cluster.nodes:
+            use(node, OLD)
+        self.write(self.enterContext(cluster), 1)
+        cli(cluster, "topic", "alter", "table", "--config=ottla.deletion.protection=true")
+        for topic, settings in trashed.items():
+            create(cluster, topic, settings)
+        create(source, "mirrored", [])
+        old_options = ["--bootstrap-server", cluster.address]
+        run(OLD, "mirror", "create", "m", "--source", source.address, "--set", "sync.interval.ms=200", *old_options)
+        write_and_delete()
+        self.roll(cluster, OTTLA, use_both)
+
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.backup.continuous=all")
+        check()
+        wait_for_backup(cluster, "mirrored", *trashed)
+        self.assertEqual(self.rehearsed("mirrored", *trashed), [values] * 3)
+        create(cluster, "scratch", ["ottla.backup.enable=false"])  # 0.4.0 does not know that setting.
+        write_and_delete()
+        self.prepare_going_back(cluster)
+        self.roll(cluster, OLD, use_both)
+
+        check()
+        run(OLD, "mirror", "promote", "m", "--all-topics", "--execute", *old_options)
+        produce(cluster, "mirrored", ["own"])
+        self.assertEqual(consume(cluster, "mirrored"), [*values, "own"])
+        produce(cluster, "scratch", ["own"])
+        self.assertEqual(consume(cluster, "scratch"), ["own"])
+        wait_for_backup(cluster, "tiered")
+        self.assertEqual(self.rehearsed("tiered"), [values])
 
 
 @unittest.skipUnless(old_release.RELEASE == "0.3.0", "only the backup of 0.3.0 has heads instead of restore points")
