@@ -151,6 +151,17 @@ class BackupOfEveryTopic(BackupCase):
         cluster.__enter__()
         self.assert_has_all(cluster)
 
+    def test_a_topic_that_is_left_out_of_the_backup_can_be_undeleted_after_going_back(self):
+        node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
+        use(node, OTTLA).restart("stop")
+        create(node, "scratch", ["ottla.backup.enable=false"])
+        produce(node, "scratch", ["kept"])
+        cli(node, "topic", "delete", "scratch")
+        use(node, OLD).restart("stop")
+        wait_until(lambda: [row["complete"] for row in ask(node, "topic", "trash")] == [True])
+        cli(node, "topic", "undelete", "scratch")
+        self.assertEqual(consume(node, "scratch"), ["kept"])
+
     def test_a_mirror_and_the_trash_stay_in_use_there_and_back(self):
         """0.4.0 creates the mirror and fills the trash. Each restart then finds a plain and a tiered topic there."""
         trashed, values = {"plain": [], "tiered": TIERED}, []
