@@ -186,6 +186,7 @@ void PointWriter::add_history(remote::RestorePoint& point,
 
 PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
                                       metadata::ConfigValues retention,
+                                      bool is_continuous,
                                       bool is_due) const {
     Draft next;
     remote::RestorePoint& point = next.point;
@@ -201,6 +202,7 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
     }
     next.loss = remote::merge_reports(point, *image_, reports_);
     if (!remote::can_read_tails(*image_)) remote::drop_tails(point);
+    if (!is_continuous) remote::drop_tails_of_deleted_topics(point, *image_);
     point.retention[services_.node.id] = std::move(retention);
     // A generation begins with the offsets that its restore has taken.
     const remote::RestorePoint none;
@@ -249,8 +251,9 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Ins
         CO_TRY(const auto loss, co_await compare_metadata(*before));
         if (loss) CO_TRY_STATUS(co_await hold(before->name, *loss));
     }
+    const bool is_continuous = remote::is_continuous(*image_, services_.metadata.settings());
     auto make = [&, retention = remote::retention_settings(services_.metadata.settings())] {
-        return draft(*before, retention, is_due);
+        return draft(*before, retention, is_continuous, is_due);
     };
     Draft next = co_await run_on_worker(runtime, make);
     if (next.loss && continues) CO_TRY_STATUS(co_await hold(before->name, *next.loss));

@@ -70,6 +70,7 @@ private:
         const remote::RestorePoint& before);
     [[nodiscard]] Draft draft(const remote::RestorePoint& before,
                               metadata::ConfigValues retention,
+                              bool is_continuous,
                               bool is_due) const;
     void add_history(remote::RestorePoint& point, const remote::RestorePoint& before) const;
     Task<Status> hold(remote::BackupName point, remote::BackupLoss loss);

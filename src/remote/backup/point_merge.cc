@@ -30,6 +30,15 @@ bool has_partition(const metadata::MetadataImage& image, const PartitionId& id) 
                  : metadata::is_live_or_in_trash(image, id.first);
 }
 
+void drop_tail(PartitionBackupPtr& backup) {
+    if (!backup->tail && !backup->has_transactions) return;
+    PartitionBackup without = *backup;
+    without.tail.reset();
+    without.has_transactions = false;
+    without.writer = 0;  // So that its leader notices.
+    backup = std::make_shared<const PartitionBackup>(std::move(without));
+}
+
 }  // namespace
 
 bool is_behind(const metadata::MetadataImage& image, const RestorePoint& point) {
@@ -110,13 +119,12 @@ std::optional<BackupLoss> merge_reports(RestorePoint& point,
 }
 
 void drop_tails(RestorePoint& point) {
+    for (auto& [id, backup] : point.partitions) drop_tail(backup);
+}
+
+void drop_tails_of_deleted_topics(RestorePoint& point, const metadata::MetadataImage& image) {
     for (auto& [id, backup] : point.partitions) {
-        if (!backup->tail && !backup->has_transactions) continue;
-        PartitionBackup without = *backup;
-        without.tail.reset();
-        without.has_transactions = false;
-        without.writer = 0;  // So that its leader notices.
-        backup = std::make_shared<const PartitionBackup>(std::move(without));
+        if (!image.topic(id.first)) drop_tail(backup);
     }
 }
 

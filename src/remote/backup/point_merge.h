@@ -35,5 +35,7 @@ std::optional<BackupLoss> merge_reports(RestorePoint& point,
                                         const std::map<uint64_t, BackupReport>& reports);
 /// Leaves the partitions with what format 1 has.
 void drop_tails(RestorePoint& point);
+/// When the continuous backup ends, each leader reports its partitions without a tail. A topic in the trash has no leader.
+void drop_tails_of_deleted_topics(RestorePoint& point, const metadata::MetadataImage& image);
 
 }  // namespace ottla::remote

@@ -261,6 +261,16 @@ TEST_F(ContinuousBackupTest, ATailInAPointGetsNoShorter) {
     EXPECT_EQ(merge(std::nullopt), 0) << "the topic has opted out";
 }
 
+TEST_F(ContinuousBackupTest, OnlyADeletedTopicLosesItsTailWithoutAReport) {
+    point.partitions[output] =
+        std::make_shared<const PartitionBackup>(PartitionBackup{.tail = LogTail{.end = Offset{9}}});
+    drop_tails_of_deleted_topics(point, image);
+    EXPECT_EQ(point.find(output)->records_end(), Offset{9});
+    replay(protocol::RemoveTopicRecord{output.first});
+    drop_tails_of_deleted_topics(point, image);
+    EXPECT_EQ(load_be<int16_t>(encode_point(point).data()), 1);
+}
+
 TEST_F(ContinuousBackupTest, CoverageNamesWhatKeepsATopicOut) {
     EXPECT_EQ(excluded_by(), "ottla.backup.continuous=tiered") << "after an upgrade";
     configure("t", "remote.storage.enable", "true");
