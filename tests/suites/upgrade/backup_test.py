@@ -151,16 +151,31 @@ class BackupOfEveryTopic(BackupCase):
         cluster.__enter__()
         self.assert_has_all(cluster)
 
-    def test_a_topic_that_is_left_out_of_the_backup_can_be_undeleted_after_going_back(self):
+    def test_the_old_version_undeletes_a_topic_only_without_the_backup_setting(self):
+        def wait_for_trash(count):
+            wait_until(lambda: [row["complete"] for row in ask(node, "topic", "trash")] == [True] * count)
+
         node = self.enterContext(use(Broker(*FAST, self.setting), OLD))
         use(node, OTTLA).restart("stop")
-        create(node, "scratch", ["ottla.backup.enable=false"])
-        produce(node, "scratch", ["kept"])
-        cli(node, "topic", "delete", "scratch")
+        for topic in ("prepared", "forgotten"):
+            create(node, topic, ["ottla.backup.enable=false"])
+            produce(node, topic, [topic])
+            cli(node, "topic", "delete", topic)
+        wait_for_trash(2)
+        cli(node, "topic", "undelete", "prepared")
+        cli(node, "config", "alter", "topic", "prepared", "--unset=ottla.backup.enable")
+
         use(node, OLD).restart("stop")
-        wait_until(lambda: [row["complete"] for row in ask(node, "topic", "trash")] == [True])
-        cli(node, "topic", "undelete", "scratch")
-        self.assertEqual(consume(node, "scratch"), ["kept"])
+        cli(node, "topic", "delete", "prepared")
+        wait_for_trash(2)
+        cli(node, "topic", "undelete", "prepared")
+        self.assertEqual(consume(node, "prepared"), ["prepared"])
+        self.assertIn("ottla.backup.enable", mirrors.failure(node, "topic undelete forgotten"))
+
+        use(node, OTTLA).restart("stop")
+        wait_for_trash(1)
+        cli(node, "topic", "undelete", "forgotten")
+        self.assertEqual(consume(node, "forgotten"), ["forgotten"])
 
     def test_a_mirror_and_the_trash_stay_in_use_there_and_back(self):
         """0.4.0 creates the mirror and fills the trash. Each restart then finds a plain and a tiered topic there."""
