@@ -56,7 +56,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = systems.new_parser("end-to-end", __doc__, ROWS, rounds=1)
     for name, default, text in (
         ("--rate", 4000, "records a second, also of every warm-up"),
-        ("--low-rate", 1000, "records a second that leave CPU to spare"),
+        ("--low-rate", 1000, "records a second of the other rows; on two cores, Kafka has CPU to spare at 100"),
         ("--seconds", 60, "of each row except retention"),
         ("--minutes", 30, "of the row retention"),
         ("--max-warmup", 300, "seconds after which a row's warm-up ends even if a JVM is still compiling"),
