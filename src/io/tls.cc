@@ -324,9 +324,11 @@ TlsOutcome TlsSession::shake_hands() {
     // Clients that gave up while they waited must not cost a signature each, or the queue never shrinks.
     if (SSL_is_server(session_) == 1 && SSL_get_state(session_) == TLS_ST_BEFORE) {
         constexpr unsigned char kHandshakeRecord = 22;
-        pollfd closed{.fd = SSL_get_fd(session_), .events = POLLRDHUP, .revents = 0};
+        pollfd client{.fd = SSL_get_fd(session_), .events = POLLIN | POLLRDHUP, .revents = 0};
+        // OpenSSL must not read a hello that arrives after this check.
+        if (::poll(&client, 1, 0) == 0) return {.end = TlsOutcome::End::wants_read};
         unsigned char first = 0;
-        if (::poll(&closed, 1, 0) == 1 && ::recv(closed.fd, &first, 1, MSG_PEEK) == 1 &&
+        if ((client.revents & POLLRDHUP) != 0 && ::recv(client.fd, &first, 1, MSG_PEEK) == 1 &&
             first == kHandshakeRecord)
             return {.end = TlsOutcome::End::ended};
     }
