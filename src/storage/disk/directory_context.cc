@@ -88,6 +88,11 @@ Task<bool> DirectoryContext::rest(Duration span, Event& sooner) {
     co_return !is_ending();
 }
 
+void DirectoryContext::note_recovered() {
+    is_recovered_ = true;
+    for (const Damage& damage : std::exchange(suspected_damage_, {})) report(damage);
+}
+
 void DirectoryContext::report(const Damage& damage) {
     switch (damage.kind) {
         case Damage::Kind::batch: ++damage_counts_.batches; break;

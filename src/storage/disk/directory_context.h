@@ -10,6 +10,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "ottla/ports.h"
 #include "ottla/sync.h"
@@ -76,7 +78,7 @@ public:
 
     /// What the replay of the last run's journals has written is synced.
     [[nodiscard]] bool is_recovered() const { return is_recovered_; }
-    void note_recovered() { is_recovered_ = true; }
+    void note_recovered();
     /// Why it is offline.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     void fail_with(const Error& why);
@@ -95,6 +97,8 @@ public:
     Task<Status> sync_entries();
 
     void report(const Damage& damage);
+    /// If the sync of the replay fails instead, the damage was a lost write-back and is never reported.
+    void report_when_recovered(Damage damage) { suspected_damage_.push_back(std::move(damage)); }
     [[nodiscard]] const DamageCounts& damage_counts() const { return damage_counts_; }
 
 private:
@@ -109,6 +113,7 @@ private:
     OpenFiles open_files_;
     std::optional<Error> error_;
     DamageCounts damage_counts_;
+    std::vector<Damage> suspected_damage_;
     DiskActivity activity_;
     bool is_recovered_ = false;
     uint64_t syncs_started_ = 0;

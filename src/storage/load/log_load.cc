@@ -142,6 +142,7 @@ public:
     SegmentLoader(LoadingLog& log, const FoundLog& found)
         : log_(log),
           recovery_point_(found.recovery_point),
+          written_end_(std::max(found.recovery_point, found.end.value_or(kNoOffset))),
           keep_below_(found.complete ? Offset{INT64_MAX} : found.recovery_point),
           known_below_(grew(found) ? std::min(found.recovery_point, found.entry->end)
                                    : found.recovery_point),
@@ -193,7 +194,7 @@ private:
         // What preallocation left behind them: where the next segment goes on, or the log was known to
         // end. A torn end of the last one goes whatever it holds.
         const bool last = index + 1 == log_.segments.size();
-        Offset filled = keep_below_ == recovery_point_ ? Offset{INT64_MAX} : recovery_point_;
+        Offset filled = keep_below_ == recovery_point_ ? Offset{INT64_MAX} : written_end_;
         if (!last) filled = log_.segments[index + 1]->base();
         CO_TRY(const SegmentEnd end,
                co_await log_.segments[index]->recover(&epochs, keep_below_, filled));
@@ -206,7 +207,7 @@ private:
         if (hurt) {
             // No torn batch: the file was hurt. Nothing is thrown away.
             log_.epochs.loading() = before;
-            report_rebuild(index, *hurt);
+            report_rebuild(index, *hurt, end.offset);
             co_return co_await rebuild(index, true);
         }
         if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
@@ -232,10 +233,12 @@ private:
         log_.epochs.set_certain(true);
     }
 
-    void report_rebuild(size_t index, std::string_view why) {
+    /// The records from `offset` on are in doubt.
+    void report_rebuild(size_t index, std::string_view why, Offset offset) {
         const std::string path = log_.segments[index]->log_path();
-        log_.directory.report({Damage::Kind::index, path, 0,
-                               fmt::format("rebuilding the indexes of {}: {}", path, why)});
+        log_.reader.damage().report(
+            offset, {Damage::Kind::index, path, 0,
+                     fmt::format("rebuilding the indexes of {}: {}", path, why)});
     }
 
     /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
@@ -243,7 +246,8 @@ private:
     /// A log that never had a record gets none even in a clean stop (LogLane::finish).
     Task<Status> rebuild_unloadable(size_t index, Error why) {
         const bool may_be_missing = !clean_ || log_.segments[index]->size() == 0;
-        if (!may_be_missing || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
+        if (!may_be_missing || why.code != ErrorCode::not_found)
+            report_rebuild(index, why.detail, log_.segments[index]->base());
         co_return co_await rebuild(index, false);
     }
 
@@ -300,8 +304,8 @@ private:
         const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
         if (!end.damage && fits) co_return Status();
         const size_t last = log_.segments.size() - 1;
-        report_rebuild(last,
-                       end.damage ? end.damage->detail : "they do not point to a valid batch");
+        report_rebuild(last, end.damage ? end.damage->detail : "they do not point to a valid batch",
+                       end.offset);
         co_return co_await rebuild(last, false);
     }
 
@@ -325,6 +329,8 @@ private:
 
     LoadingLog& log_;
     Offset recovery_point_;
+    /// The files of a complete log have all records below it.
+    Offset written_end_;
     Offset keep_below_;
     Offset known_below_;
     bool clean_;
@@ -487,11 +493,10 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
 
 Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_config) {
     LoadingLog log(instance, has_topic_config);
+    log.reader.damage().note_replayed_from(found.recovery_point);
     if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);
-        if (loaded && !found.entry->grown.empty())
-            log.reader.damage().note_replayed_from(found.recovery_point);
         log.files.folder().expect_leftovers(!found.clean);
         const bool cleaned_before =
             log.state.config().compacts || log.state.cleaned_end() >= Offset{0};

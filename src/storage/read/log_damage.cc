@@ -194,28 +194,53 @@ const DamagedRange* LogDamage::find(const SourcePtr& segment, uint64_t position)
     return range == ranges_.end() ? nullptr : &*range;
 }
 
+bool LogDamage::is_unsynced_replay(Offset offset) const {
+    return replayed_from_ && offset >= *replayed_from_ && !directory_.is_recovered();
+}
+
+bool LogDamage::may_be_lost(Offset first, Offset end) const {
+    return is_unsynced_replay(first) || log_.has_unsynced_below(end);
+}
+
+void LogDamage::report(Offset offset, Damage damage) {
+    if (is_unsynced_replay(offset)) {
+        directory_.report_when_recovered(std::move(damage));
+    } else {
+        directory_.report(damage);
+    }
+}
+
+/// A load passes over the range, because a load that failed on real corruption would fail at every start.
+Result<DamagedRange> LogDamage::for_reader(const DamagedRange& range) const {
+    if (log_.is_loading() || !is_unsynced_replay(range.first)) return range;
+    return fail(ErrorCode::kafka_storage_error, range.error().detail);
+}
+
 Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage found) {
-    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
+    if (const DamagedRange* const known = find(segment.source(), found.position))
+        co_return for_reader(*known);
     PieceRules rules;
     rules.floor = found.floor;
     rules.limit = segment.limit();
     rules.epochs = log_.certain_epochs();
     const uint64_t cuts = log_.cuts();
     CO_TRY(const Resumption next, co_await find_sound(directory_.runtime(), segment, found, rules));
-    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
+    if (const DamagedRange* const known = find(segment.source(), found.position))
+        co_return for_reader(*known);
     DamagedRange range{segment.source(), segment.log_path(), found.position,      next.position,
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
-    const bool is_replay_unsynced =
-        replayed_from_ && !directory_.is_recovered() && found.floor >= *replayed_from_;
-    if ((is_replay_unsynced || log_.has_unsynced_below(range.end)) &&
+    std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
+    const bool has_capacity = ranges_.size() < kMostNotes;
+    // A range in replayed records is noted, so that the walks of a truncation can pass over it.
+    const bool awaits_recovery = has_capacity && is_unsynced_replay(range.first);
+    if (!awaits_recovery && !log_.is_loading() && may_be_lost(range.first, range.end) &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
         co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
     }
-    std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
-    if (ranges_.size() < kMostNotes) ranges_.push_back(range);
-    directory_.report({Damage::Kind::batch, range.path, range.position, range.error().detail});
-    co_return range;
+    if (has_capacity) ranges_.push_back(range);
+    report(range.first, {Damage::Kind::batch, range.path, range.position, range.error().detail});
+    co_return for_reader(range);
 }
 
 void LogDamage::note_unreadable(const SealedSegment& segment, const Error& why) {

@@ -61,12 +61,16 @@ public:
     [[nodiscard]] Offset behind(Offset offset) const;
 
     /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
-    /// truncated meanwhile. kafka_storage_error: the bytes are not synced yet, so a failed write-back may have lost them.
-    /// The next checkpoint then takes the directory offline, and the journal still has them.
+    /// truncated meanwhile. kafka_storage_error: the log is loaded, and `may_be_lost` holds for the range.
     Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const SealedSegment& segment, const Error& why);
-    /// The replay has written the records from `offset` on, and they are served before it has synced them.
+    /// Records in [first, end) are not synced yet, so a failed write-back may have lost them, which is no corruption.
+    /// Their sync then takes the directory offline, and the journal still has them.
+    [[nodiscard]] bool may_be_lost(Offset first, Offset end) const;
+    /// Reports damage at `offset`. Damage in replayed records is reported only after their sync has succeeded.
+    void report(Offset offset, Damage damage);
+    /// A replay may have written the records from `offset` on. They are loaded and served before it has synced them.
     void note_replayed_from(Offset offset) { replayed_from_ = offset; }
     /// The log ends at `end`: no range reaches further.
     void limit(Offset end);
@@ -76,6 +80,8 @@ public:
 
 private:
     [[nodiscard]] const DamagedRange* find(const SourcePtr& segment, uint64_t position) const;
+    [[nodiscard]] bool is_unsynced_replay(Offset offset) const;
+    [[nodiscard]] Result<DamagedRange> for_reader(const DamagedRange& range) const;
 
     DirectoryContext& directory_;
     const LogView& log_;

@@ -119,7 +119,8 @@ Task<Result<Offset>> LogReader::search_start(WallTime at) {
 Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& visitor) {
     while (from < end) {
         const auto slice = co_await read_any(from);
-        const bool damaged = !slice && slice.error().code == ErrorCode::corrupt;
+        const bool damaged = !slice && (slice.error().code == ErrorCode::corrupt ||
+                                        slice.error().code == ErrorCode::kafka_storage_error);
         if (damaged && log_.damage.behind(from) > from) {
             from = log_.damage.behind(from);
             continue;

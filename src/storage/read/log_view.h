@@ -36,6 +36,7 @@ public:
     [[nodiscard]] bool has_unsynced_below(Offset offset) const {
         return !log_.is_loading() && synced() < std::min(offset, log_.ends().flushed());
     }
+    [[nodiscard]] bool is_loading() const { return log_.is_loading(); }
     /// The epochs that batches are checked against. Null if they may be wrong themselves.
     [[nodiscard]] const LeaderEpochs* certain_epochs() const { return log_.epochs().certain(); }
 
