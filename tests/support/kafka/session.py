@@ -21,7 +21,7 @@ CONCURRENT_TRANSACTIONS = 51
 DAY_MS = 86_400_000
 # Tagged fields that Ottla acts on and Kafka skips.
 OTTLA_FIELDS = ("ottla_log_epoch", "ottla_rewinds", "ottla_trash", "ottla_undelete_id", "ottla_purged_id",
-                "ottla_max_clients", "ottla_clients_of")
+                "ottla_max_clients", "ottla_clients_of", "ottla_clock")
 # Apache Kafka answers these before its broker has applied the change.
 CHANGE_METADATA = {"CreateTopics", "DeleteTopics", "CreatePartitions", "AlterConfigs", "IncrementalAlterConfigs",
                    "AlterClientQuotas", "AlterUserScramCredentials", "CreateAcls", "DeleteAcls", "UpdateFeatures",
