@@ -223,7 +223,8 @@ Task<> LogDriver::read_something() {
         written.emplace(batch->base, *batch);
     }
     auto slice = log_->read(from, most, now.end, true);
-    if (!slice && slice.error().code == ErrorCode::would_block) {
+    const bool is_cold = !slice && slice.error().code == ErrorCode::would_block;
+    if (is_cold) {
         slice = co_await log_->read_cold(from, most, now.end, true, storage::ReadUse::fetch_unread);
     }
     if (!slice) {
@@ -249,7 +250,10 @@ Task<> LogDriver::read_something() {
              (cleaned && std::ranges::includes(known->second.keyed, fact.keyed, {},
                                                &RecordFact::offset, &RecordFact::offset)));
         if (!right) {
-            failed(fmt::format("read another batch at {} than was written", fact.base.value()));
+            failed(fmt::format("read another batch at {} than was written (x{}, sequence {}), in a "
+                               "read from {} in {}",
+                               fact.base.value(), fact.records, fact.sequence, from.value(),
+                               is_cold ? "a file" : "memory"));
             co_return;
         }
         if (!cleaned) ++expected;

@@ -324,7 +324,9 @@ Task<> LogDriver::append_transactional(size_t which) {
 Task<> LogDriver::append_bytes(Buffer batch, bool out_of_sequence) {
     storage::AppendRequest request;
     request.batch = batch.span();
-    request.leader_epoch = LeaderEpoch{static_cast<int32_t>(world_.process.starts())};
+    // As in a cluster, no leader epoch writes an offset twice.
+    request.leader_epoch =
+        LeaderEpoch{static_cast<int32_t>(world_.process.starts()) * kEpochsPerStart + truncations_};
     const Result<storage::AppendResult> result = log_->append(request);
     if (!result) {
         const ErrorCode code = result.error().code;
@@ -389,6 +391,7 @@ Task<> LogDriver::truncate() {
     const LogChange cut{.kind = LogChange::Kind::truncate, .offset = to, .batch = {}};
     tested_.model.announce({cut});
     tested_.truncated = true;
+    ++truncations_;
     const Status done = co_await log_->truncate_to(to);
     if (!done) {
         if (!was_overtaken(done.error())) {
@@ -419,6 +422,7 @@ Task<> LogDriver::begin_anew() {
     tested_.model.announce(changes);
     tested_.truncated = true;
     beginning_anew_ = true;
+    ++truncations_;
     const Status done = co_await log_->restart_at(at);
     beginning_anew_ = false;
     if (!done) {

@@ -98,6 +98,8 @@ private:
     Offset read_next_ = kNoOffset;
     /// The log begins anew: its ends are nowhere until it is done.
     bool beginning_anew_ = false;
+    static constexpr int32_t kEpochsPerStart = 100'000;
+    int32_t truncations_ = 0;
     Codecs codecs_;
     /// Of the batches of the last read_all.
     std::vector<storage::EpochStart> read_epochs_;

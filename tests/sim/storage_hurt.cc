@@ -33,9 +33,17 @@ Task<Status> LogDriver::check_around_damage() {
             continue;
         }
         if (!slice) {
-            if (!world_.names_damage(slice.error())) co_return std::unexpected(slice.error());
-            ++holes;
             const Offset behind = log_->instance().reader().damage().behind(at);
+            // In replayed records, only their sync tells corruption from a lost write-back.
+            const bool is_suspected = slice.error().code == ErrorCode::kafka_storage_error &&
+                                      behind > at && !log_->instance().directory().is_recovered();
+            if (is_suspected) {
+                world_.suspected_logs.insert(path);
+            } else if (world_.names_damage(slice.error())) {
+                ++holes;
+            } else {
+                co_return std::unexpected(slice.error());
+            }
             at = behind > at ? behind : at + 1;
             continue;
         }
@@ -48,10 +56,8 @@ Task<Status> LogDriver::check_around_damage() {
         at = slice->records.next;
     }
     note_found(found);
-    const bool told = std::ranges::any_of(world_.reports, [&path](const storage::Damage& one) {
-        return one.kind == storage::Damage::Kind::batch && one.path.starts_with(path + "/");
-    });
-    if (holes > 0 && !told) failed("records cannot be read, and nobody was told");
+    if (holes > 0 && !world_.has_report_of(path))
+        failed("records cannot be read, and nobody was told");
     const auto wrong = tested_.model.is_explained_with_a_hole(found);
     if (wrong) failed("around damage: " + *wrong);
     if (tested_.is_retained()) tested_.model.start_may_reach(log_->noted_high_watermark());

@@ -238,6 +238,12 @@ bool StorageWorld::names_damage(const Error& error) const {
     return names(*damaged) || names(as_of_log(*damaged));
 }
 
+bool StorageWorld::has_report_of(const std::string& log_path) const {
+    return std::ranges::any_of(reports, [&log_path](const storage::Damage& one) {
+        return one.kind == storage::Damage::Kind::batch && one.path.starts_with(log_path + "/");
+    });
+}
+
 bool StorageWorld::names_hurt_directory(const Error& error) const {
     if (!names_damage(error)) return false;
     return std::ranges::any_of(kDirectories, [this](const std::string& directory) {
@@ -299,6 +305,7 @@ void StorageWorld::start(uint32_t shards) {
     if (shards == 0) shards = static_cast<uint32_t>(random.between(1, 3));
     settings.shards = shards;
     reports.clear();
+    suspected_logs.clear();
     // Two: whatever is opened closes another one, and a second dirty file asks for a checkpoint.
     settings.open_files = random.between(2, 6);
     process.start([this](Process& now) { return std::make_unique<StorageProgram>(*this, now); },

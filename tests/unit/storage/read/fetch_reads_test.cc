@@ -443,6 +443,26 @@ TEST(MappedRead, WhatAFailedWriteBackHasLostIsNeitherSentNorCalledCorrupt) {
                 std::vector(22, std::string(30'000, 'a')));
 }
 
+/// The page that comes back from the disk has a whole batch with the right offset and checksum.
+TEST(MappedRead, AFailedWriteBackDoesNotBringATruncatedBatchBack) {
+    Fetching fetching;
+    fetching.write(2, 'a', 500);
+    ASSERT_TRUE(fetching.bench.run(fetching.store->checkpoint()));
+    ASSERT_TRUE(fetching.bench.run(fetching.log->truncate_to(Offset{1})));
+    fetching.epoch = LeaderEpoch{fetching.epoch.value() + 1};
+    sim::DiskFaults& faults = fetching.bench.disk().faults;
+    faults.only_under = kDirectory + "/topic-0/0";
+    faults.early_write_back_error = faults.eviction = 1'000'000;
+    fetching.write(1, 'b', 500);
+    fetching.write(22, 'b');
+    ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
+    const auto read = fetching.bench.run(
+        fetching.log->read_cold(Offset{1}, kFetchBytes, Offset{2}, true, ReadUse::fetch_unread));
+    ASSERT_FALSE(read);
+    EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
+    EXPECT_TRUE(read.error().detail.contains("leader epoch")) << read.error().detail;
+}
+
 TEST(HotTail, StaysWithinItsBudgetAndIsFreedWhenWritesStop) {
     Fetching fetching;
     const Journal& journal = fetching.log->instance().directory().journal();
