@@ -210,29 +210,28 @@ void LogDamage::report(Offset offset, Damage damage) {
     }
 }
 
-/// A load passes over the range, because a load that failed on real corruption would fail at every start.
-Result<DamagedRange> LogDamage::for_reader(const DamagedRange& range) const {
-    if (log_.is_loading() || !is_unsynced_replay(range.first)) return range;
-    return fail(ErrorCode::kafka_storage_error, range.error().detail);
+Error LogDamage::error_of(const DamagedRange& range) const {
+    Error error = range.error();
+    if (is_unsynced_replay(range.first) && !log_.is_loading())
+        error.code = ErrorCode::kafka_storage_error;
+    return error;
 }
 
 Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage found) {
-    if (const DamagedRange* const known = find(segment.source(), found.position))
-        co_return for_reader(*known);
+    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
     PieceRules rules;
     rules.floor = found.floor;
     rules.limit = segment.limit();
     rules.epochs = log_.certain_epochs();
     const uint64_t cuts = log_.cuts();
     CO_TRY(const Resumption next, co_await find_sound(directory_.runtime(), segment, found, rules));
-    if (const DamagedRange* const known = find(segment.source(), found.position))
-        co_return for_reader(*known);
+    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
     DamagedRange range{segment.source(), segment.log_path(), found.position,      next.position,
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
     const bool has_capacity = ranges_.size() < kMostNotes;
-    // A range in replayed records is noted, so that the walks of a truncation can pass over it.
+    // Walks pass over damage in replayed records. If they failed, real corruption would fail every start.
     const bool awaits_recovery = has_capacity && is_unsynced_replay(range.first);
     if (!awaits_recovery && !log_.is_loading() && may_be_lost(range.first, range.end) &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
@@ -240,7 +239,7 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     }
     if (has_capacity) ranges_.push_back(range);
     report(range.first, {Damage::Kind::batch, range.path, range.position, range.error().detail});
-    co_return for_reader(range);
+    co_return range;
 }
 
 void LogDamage::note_unreadable(const SealedSegment& segment, const Error& why) {
