@@ -43,6 +43,7 @@ class Topics(QuorumCase):
         survivor = self.leader()
         survivor.stop()
         self.ottla("topic", "delete", "orders")
+        self.wait(lambda: not any((node.data / "orders-0").exists() for node in self.brokers))
         self.start_with_overrides(survivor)
         self.wait(lambda: all("restarts to join" in node.log() for node in self.brokers))
         self.expect_recovered()
