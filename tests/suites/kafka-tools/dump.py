@@ -16,7 +16,7 @@ METADATA = "__cluster_metadata-0"
 DELETED = re.compile(r".+\.[0-9a-f]{32}-delete")
 TOPIC_FILES = re.compile(r"\d{20}\.(log|index|timeindex|txnindex|snapshot|ottla-sums)|leader-epoch-checkpoint|"
                          r"partition\.metadata")
-METADATA_FILES = re.compile(TOPIC_FILES.pattern + r"|quorum-state|\d{20}-\d{10}\.checkpoint")
+METADATA_FILES = re.compile(TOPIC_FILES.pattern + r"|quorum-state|\.ottla-cluster-id|\d{20}-\d{10}\.checkpoint")
 
 
 def dump(files, *options):
