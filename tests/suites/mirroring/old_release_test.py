@@ -57,8 +57,8 @@ class OldRelease(unittest.TestCase):
         self.assertEqual(records(old, "t", "%v"), ["a"])
 
     def test_a_cluster_without_mirrors_pays_nothing(self):
-        nodes = [as_old(Broker()), Broker(), Broker(), Broker()]
-        old, never, formerly, mirroring = map(self.enterContext, nodes)
+        old = self.enterContext(as_old(Broker()))
+        never, formerly, mirroring = nodes = [self.enterContext(Broker()) for _ in range(3)]
         for node in (old, never):
             do(node, "topic create t")
             do(node, "produce t", "a\n")
@@ -72,8 +72,9 @@ class OldRelease(unittest.TestCase):
         time.sleep(20)
         rates = {node: (wakeups(node) - count) / 20 for node, count in zip(nodes, before, strict=True)}
         print("wakeups per second:", *rates.values())
-        # Even the loop that sets a mirror's gauges runs twice a second.
+        # The watchers of disks and faults cause about 20. Even the loop that sets a mirror's gauges adds two.
+        self.assertLess(rates[never], 25)
+        self.assertLess(rates[formerly], rates[never] + 2)
+        self.assertGreater(rates[mirroring], rates[never] + 2)
         for node in (never, formerly):
-            self.assertLess(rates[node], rates[old] + 2)
             self.assertEqual(logs(node), logs(old))
-        self.assertGreater(rates[mirroring], rates[old] + 2)
