@@ -27,6 +27,8 @@ class LeaderChanges:
     def __init__(self, workload, program_of=lambda node: "Ottla"):
         self.workload, self.cluster, self.program_of = workload, workload.cluster, program_of
         self.unexpected = []
+        # By partition: the errors that the previous change allowed. A client may report them one change late.
+        self.late_errors = {}
 
     def leaders(self):
         partitions = self.cluster.ask(lambda wire: wire.partitions(self.workload.topic))
@@ -44,7 +46,8 @@ class LeaderChanges:
                 # franz-go does not send an acknowledgement once it knows the new leader, and reports this itself.
                 if (group.name, error) == ("franz-go", "INVALID_RECORD_STATE"):
                     error = "NOT_LEADER_OR_FOLLOWER"
-                if not old or error not in ALLOWED[self.program_of(old), cause]:
+                allowed = ALLOWED[self.program_of(old), cause] if old else self.late_errors.get(partition, ())
+                if error not in allowed:
                     self.unexpected.append(line)
 
     @contextlib.contextmanager
@@ -54,7 +57,9 @@ class LeaderChanges:
         yield
         self.workload.make_progress()
         after = self.leaders()
-        self.judge(cause, {index: node for index, node in before.items() if node is not after[index]})
+        moved = {index: node for index, node in before.items() if node is not after[index]}
+        self.judge(cause, moved)
+        self.late_errors = {index: ALLOWED[self.program_of(node), cause] for index, node in moved.items()}
 
     def stop(self, node):
         with self.by("shutdown"):
