@@ -148,10 +148,15 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
 Task<> Node::hand_over() {
     // `docker compose down` kills after ten seconds, and the logs have to be closed too.
     constexpr Duration kTimeout = std::chrono::seconds(5);
-    const bool wanted = facts_.settings.flag(setting::kControlledShutdownEnable);
-    const bool may_wait = !metadata::SlowDisks(frontend_.services().metadata.image()).empty();
-    const Duration wait = may_wait ? controller::kMaxWaitForSlowReplicas : Duration();
-    if (wanted) co_await membership_.hand_over(wait + kTimeout);
+    if (!facts_.settings.flag(setting::kControlledShutdownEnable)) co_return;
+    bool has_timed_out = co_await membership_.hand_over(kTimeout);
+    // A disk may have been marked as slow meanwhile.
+    if (has_timed_out && !metadata::SlowDisks(frontend_.services().metadata.image()).empty())
+        has_timed_out = co_await membership_.hand_over(controller::kMaxWaitForSlowReplicas);
+    if (!has_timed_out) co_return;
+    lifecycle_.log().write(LogLevel::warning,
+                           "controlled shutdown timed out: stopping before all leaderships have "
+                           "moved to other brokers");
 }
 
 Task<> Node::begin_leaving() {

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "client/producer.h"
+#include "controller/slow_disks.h"
 #include "metadata/slow_disks.h"
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_scenario.h"
@@ -213,7 +214,7 @@ private:
             // A broker that stops can take a rack with it.
             const bool holds = stopped_ == kNoBroker ? is_within_limits(*partition, partition->isr)
                                                      : partition->isr.size() >= 2;
-            if (!holds || partition->leader == kNoBroker)
+            if ((!holds && cluster_.world.now() < gives_up_at_) || partition->leader == kNoBroker)
                 fail(fmt::format(
                     "a slow disk left partition {} with an ISR of {}, which is below its limits",
                     index.value(), partition->isr.size()));
@@ -310,12 +311,18 @@ private:
     void another_stops() {
         start(Changes::within_limits);
         const size_t first = random_.below(5);
-        slow_down(broker(first), random_.below(2) == 0 ? 700ms : draw_delay());
+        const Duration delay = random_.below(2) == 0 ? 700ms : draw_delay();
+        // A controller that resigns may have to truncate its metadata log before it learns of the new leaders.
+        const bool may_be_late =
+            delay == 700ms && cluster_.quorum_leader == BrokerId{broker(first).id};
+        slow_down(broker(first), delay);
         writes_.timeout = 45s;
         wait(std::chrono::milliseconds(random_.between(500, 6'000)));
         if (min_isr_ == 3) return;
         stopped_ = BrokerId{broker(first + 1).id};
+        if (may_be_late) gives_up_at_ = cluster_.world.now() + controller::kMaxWaitForSlowReplicas;
         broker(first + 1).stop();
+        if (cluster_.world.now() < gives_up_at_) gives_up_at_ = Duration::max();
         wait(10s);
     }
 
@@ -381,6 +388,8 @@ private:
     Writes writes_;
     Changes changes_ = Changes::any;
     BrokerId stopped_ = kNoBroker;
+    /// From this time on, the stopping broker may leave without the slow replica in its place.
+    Duration gives_up_at_ = Duration::max();
     metadata::TopicPtr seen_;
     /// Of the first partition.
     int shrinks_ = 0;

@@ -402,8 +402,8 @@ bool Membership::reaches_active_controller() const {
     return line != lines_.end() && line->second.connection && !line->second.connection->has_ended();
 }
 
-Task<> Membership::hand_over(Duration limit) {
-    if (epoch_.value() < 0 || !live_ || alone_) co_return;
+Task<bool> Membership::hand_over(Duration limit) {
+    if (epoch_.value() < 0 || !live_ || alone_) co_return false;
     leaving_ = true;
     beat_now();
     Instant reached = ports_.runtime.now();
@@ -411,14 +411,12 @@ Task<> Membership::hand_over(Duration limit) {
     while (!may_stop_ && ports_.runtime.now() < deadline) {
         // With many partitions, the controller takes seconds to respond.
         if (reaches_active_controller()) reached = ports_.runtime.now();
-        if (ports_.runtime.now() - std::max(reached, last_judged_) >= kNoController) co_return;
+        if (ports_.runtime.now() - std::max(reached, last_judged_) >= kNoController)
+            co_return false;
         auto changed = changed_.wait();
         (void)co_await with_deadline(ports_.runtime, changed, ports_.runtime.now() + kHurry);
     }
-    if (may_stop_) co_return;
-    log_.write(LogLevel::warning,
-               "controlled shutdown timed out: stopping before all leaderships have moved to other "
-               "brokers");
+    co_return !may_stop_;
 }
 
 Task<> Membership::close() {

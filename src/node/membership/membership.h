@@ -93,7 +93,8 @@ public:
     [[nodiscard]] bool is_fenced_for_disk() const { return is_fenced_for_disk_; }
 
     /// Returns when the controller lets this broker stop, there is nobody to take over, or `limit` is over.
-    Task<> hand_over(Duration limit);
+    /// The result is true only in the last case, and another call then goes on waiting.
+    Task<bool> hand_over(Duration limit);
     Task<> close();
 
 private:

@@ -262,11 +262,11 @@ TEST_F(MembershipTest, HandingOverEndsWhenTheControllerLetsTheBrokerStop) {
     show_live();
     pass(1s);
     const Instant began = bench_.runtime().now();
-    bench_.run(membership_.hand_over(5s));
+    EXPECT_TRUE(bench_.run(membership_.hand_over(5s)));
     EXPECT_EQ(bench_.runtime().now() - began, 5s) << "others are slow";
     cluster_.may_stop = true;
     pass(100ms);
-    bench_.run(membership_.hand_over(5s));
+    EXPECT_FALSE(bench_.run(membership_.hand_over(5s)));
     EXPECT_LT(bench_.runtime().now() - began, 6s);
     EXPECT_TRUE(first_.heartbeats.back().want_shut_down);
     bench_.run(membership_.close());
@@ -279,9 +279,8 @@ TEST_F(MembershipTest, HandingOverWaitsForAControllerThatMovesManyPartitions) {
     pass(1s);
     cluster_.may_stop = true;
     cluster_.busy_until = bench_.runtime().now() + 1800ms;
-    bench_.run(membership_.hand_over(5s));
+    EXPECT_FALSE(bench_.run(membership_.hand_over(5s)));
     EXPECT_GE(bench_.runtime().now(), cluster_.busy_until);
-    EXPECT_FALSE(log_.has("timed out"));
 }
 
 TEST_F(MembershipTest, WithoutAControllerNothingIsHandedOver) {
@@ -290,7 +289,7 @@ TEST_F(MembershipTest, WithoutAControllerNothingIsHandedOver) {
     show_live();
     cluster_.active = kNoBroker;
     const Instant began = bench_.runtime().now();
-    bench_.run(membership_.hand_over(5s));
+    EXPECT_FALSE(bench_.run(membership_.hand_over(5s)));
     EXPECT_LT(bench_.runtime().now() - began, 2s);
 }
 
