@@ -275,7 +275,8 @@ Task<broker::GroupLags> Admin::group_lags() {
     for (uint32_t index = 0; index < router().count(); ++index)
         (void)co_await monitor_.on(ShardIndex{index}, add);
     broker::GroupLags result{{}, positions.size()};
-    const Lags lags = co_await group_lag_.measure(std::move(positions), std::move(queues));
+    const Lags lags = co_await group_lag_.measure(std::move(positions), std::move(queues),
+                                                  GroupLag::Unit::records);
     std::set<std::string> unknown;
     server::Slices slices;
     for (const auto& [whose, lag] : lags) {
@@ -417,7 +418,8 @@ Task<http::Response> Admin::metrics(http::Request request) {
         positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),
                          std::make_move_iterator(shard.positions.end()));
     }
-    auto measuring = group_lag_.measure(std::move(positions), std::move(queues));
+    auto measuring =
+        group_lag_.measure(std::move(positions), std::move(queues), GroupLag::Unit::seconds);
     const Lags lags = co_await std::move(measuring);
     co_await write_group_lag(runtime_, lags, series);
     http::Response response =

@@ -117,7 +117,8 @@ Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
 }
 
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
-                             broker::QueueBacklogs queues) {
+                             broker::QueueBacklogs queues,
+                             Unit unit) {
     std::map<broker::PartitionKey, Readers> readers;
     std::vector<broker::PartitionKey> keys;
     keys.reserve(positions.size());
@@ -150,8 +151,10 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
         histories_[key].see(runtime_.now(), range.end, std::max(known.smallest, range.start),
                             known.groups);
     }
-    std::vector<UndatedRecord> undated = co_await find_undated(positions, keys, ends);
-    co_await date_records(std::move(undated));
+    if (unit == Unit::seconds) {
+        std::vector<UndatedRecord> undated = co_await find_undated(positions, keys, ends);
+        co_await date_records(std::move(undated));
+    }
 
     Lags lags;
     for (size_t i = 0; i < positions.size(); ++i) {

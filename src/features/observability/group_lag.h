@@ -6,6 +6,7 @@
 // Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -37,8 +38,13 @@ class GroupLag {
 public:
     GroupLag(const broker::Services& services, ShardMonitor& monitor);
 
+    /// Only a lag in seconds needs timestamps, which may have to come from a disk or the remote store.
+    enum class Unit : uint8_t { records, seconds };
+
     /// The records of `queues` that are not due are no lag.
-    Task<Lags> measure(std::vector<broker::GroupPosition> positions, broker::QueueBacklogs queues);
+    Task<Lags> measure(std::vector<broker::GroupPosition> positions,
+                       broker::QueueBacklogs queues,
+                       Unit unit);
     Task<> close();
 
 private:
