@@ -180,15 +180,21 @@ void Raft::compare_logs(const VoteRequest& request) {
         may_found_ = false;
         return;
     }
-    const bool is_founder = is_founders_log(request.log);
+    // A restored log is as short as a founder's, but its cluster exists already. A voter that helps it from an empty
+    // disk is restored later, and then forgets what it has acknowledged.
+    const bool is_short = is_founders_log(request.log);
+    const bool is_founder = is_short && request.founded_at == kFoundingUnknown;
     const bool is_empty =
         quorum_.kraft_version() == 0 && !votes_without_log_ && log_end_ == Offset{0};
     if (is_founder || !(is_empty || has_partial_log()) || std::exchange(others_have_log_, true))
         return;
     note(
         fmt::format("this node has {} metadata log, but node {} has one: this node will not vote "
-                    "until it has caught up with a leader (see ottla.votes.without.log)",
-                    is_empty ? "no" : "no complete", request.candidate.id.value()));
+                    "until it has caught up with a leader (see ottla.votes.without.log){}",
+                    is_empty ? "no" : "no complete", request.candidate.id.value(),
+                    is_short ? ". If `ottla restore` has written that node, stop this one, empty "
+                               "its log directories, and restore it too"
+                             : ""));
     if (role_ != Role::prospective && role_ != Role::candidate) return;
     become(Role::unattached, state_);
     deadline_ = now_ + election_timeout();

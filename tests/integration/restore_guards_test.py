@@ -119,6 +119,25 @@ class Quorum(Case):
         start_together(cluster.nodes)
         self.assertEqual(consume(cluster, "events"), LINES)
 
+    def test_a_node_that_was_left_out_does_not_complete_the_quorum(self):
+        cluster = self.fill(self.enterContext(three_nodes(self.setting)))
+        forgotten, first, last = cluster.nodes
+        lose_disks(*cluster.nodes)
+        restore(first)
+        is_ready, _ = first.spawn()
+        forgotten.lines.clear()
+        _, has_ended = forgotten.spawn()
+        wait_until(lambda: has_ended.is_set() or any("and restore it too" in line for line in forgotten.lines))
+        self.assertFalse(has_ended.is_set() or is_ready.is_set())
+        # These two can elect a leader without the first, which must have committed nothing so far.
+        lose_disks(forgotten)
+        first.kill()
+        for node in (forgotten, last):
+            restore(node)
+        start_together([forgotten, last])
+        first.start()
+        self.assertEqual(consume(cluster, "events"), LINES)
+
     def test_a_node_that_was_left_out_is_told_to_restore_and_its_loss_holds_a_point(self):
         cluster = self.enterContext(three_nodes(self.setting))
         *others, last = cluster.nodes
