@@ -373,7 +373,8 @@ class LivingWithIt(TwoSites):
         commit(self.west, "g", "unread", 1)
         do(self.east, "produce t", "d\n")
         self.assertIn("--adopt", failure(self.west, "mirror resume east --all-topics"))
-        self.assertIn("source lacks: orders", failure(self.west, "mirror alter east --adopt"))
+        for _ in range(2):
+            self.assertIn("source lacks: orders", failure(self.west, "mirror alter east --adopt"))
         steps.run(2)
         steps.run(3)
         wait_for(self.west, "t", "east", state="mirroring", log_end=4)

@@ -312,17 +312,43 @@ Task<Status> Setup::store() {
     co_return Status();
 }
 
+/// So that a repeated command does not succeed while the outcome of the first still stands.
+void Setup::add_unconfirmed_adoptions() {
+    const MetadataImage& image = destination_.image();
+    const MirrorEntry entry(image, mirror_.name);
+    for (const metadata::TopicPtr& topic : entry.topics()) {
+        const auto is_unconfirmed = [&](const auto& partition) {
+            return entry.of(topic->id, partition.first).contains(key::kUnconfirmed);
+        };
+        if (MirroredTopic(image, topic->name).state == MirrorState::mirroring &&
+            entry.of(topic->id).contains(key::kAdoptedAt) &&
+            check_.cluster().find(topic->name) != nullptr &&
+            std::ranges::any_of(topic->partitions, is_unconfirmed)) {
+            const std::string partitions = std::to_string(topic->partitions.size());
+            adopted_.push_back({{topic->name, {{MirrorChange::kPartitions, partitions}}}, {}});
+        }
+    }
+}
+
 Task<Status> Setup::adopt(Background& background) {
-    if (adopted_.empty()) co_return Status();
+    if (!command_.adopts) co_return Status();
     Items items;
     for (const NewTopic& one : adopted_) items.push_back(one.item);
+    add_unconfirmed_adoptions();
+    if (adopted_.empty()) co_return Status();
     const Instant began = destination_.now();
-    const auto errors =
-        co_await destination_.change(mirror_, Operation::adopt_topics, std::move(items));
-    if (!errors || !errors->empty())
-        co_return rejected(
-            fmt::format("not all topics were adopted ({}): run `ottla mirror alter {} --adopt`",
-                        (errors ? errors->begin()->second : errors.error()).detail, mirror_.name));
+    if (!items.empty()) {
+        const auto errors =
+            co_await destination_.change(mirror_, Operation::adopt_topics, std::move(items));
+        if (!errors || !errors->empty())
+            co_return rejected(fmt::format(
+                "not all topics were adopted ({}): run `ottla mirror alter {} --adopt`",
+                (errors ? errors->begin()->second : errors.error()).detail, mirror_.name));
+    }
+    co_return co_await wait_for_comparison(background, began);
+}
+
+Task<Status> Setup::wait_for_comparison(Background& background, Instant began) {
     std::set<std::string> stopped;
     std::set<std::string> unknown;
     do {

@@ -37,7 +37,10 @@ private:
     Task<Status> change_acls(Operation operation, std::vector<Uuid> ids);
     Task<Status> adopt_acls(const MirrorView& view);
     Task<Status> store();
+    void add_unconfirmed_adoptions();
     Task<Status> adopt(Background& background);
+    /// Fails unless the source's log continues each adopted one.
+    Task<Status> wait_for_comparison(Background& background, Instant began);
     void report_topics(bool is_done);
 
     Destination& destination_;
