@@ -192,6 +192,19 @@ class GroupLag(unittest.TestCase):
             wait_until(lambda: count_ages() == len(names) + 1)
             self.assertLess(ages(broker, "min_seconds")["ahead"], 800)
 
+    def test_the_age_is_that_of_the_unread_record_and_not_of_its_batch(self):
+        ages, now = (7200, 3600, 60), time.time()
+        lines = "".join(json.dumps({"value": "x", "timestamp": int((now - age) * 1000)}) + "\n" for age in ages)
+        with Observed("offsets.topic.num.partitions=1") as broker:
+            cli(broker, "topic", "create", "t", "--config", "compression.type=zstd")
+            cli(broker, "produce", "t", "--input", "json", stdin=lines.encode())
+            for offset, age in enumerate(ages):
+                cli(broker, "group", "reset-offsets", f"g{age}", "--topic=t", f"--to-offset={offset}", "--execute")
+            for age in ages:
+                series = f'ottla_group_lag_seconds{{group="g{age}",topic="t"}}'
+                wait_until(lambda series=series: series in broker.metrics())
+                self.assertAlmostEqual(broker.metrics()[series], age + time.time() - now, delta=30)
+
     def test_each_group_has_its_own_age_after_a_restart(self):
         with Observed("offsets.topic.num.partitions=1") as broker:
             with broker.connect() as client:

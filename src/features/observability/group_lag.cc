@@ -9,6 +9,7 @@
 #include "records/batch.h"
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
+#include "storage/read/log_reader.h"
 
 namespace ottla::admin {
 
@@ -26,6 +27,12 @@ struct Readers {
     Offset smallest;
     size_t groups = 0;
 };
+
+/// One batch can span hours, as in an import. Its max timestamp stands in if it has no such record.
+WallTime timestamp_at(const BatchView& batch, Offset offset, Codecs& codecs) {
+    const auto found = storage::first_record_at(batch, kNoTimestamp, offset, codecs);
+    return found && *found ? (*found)->timestamp : batch.max_timestamp();
+}
 
 /// Of one partition, whose oldest unread record is at `oldest`. `queue` is null unless the group is one.
 void add_age(Lag& lag,
@@ -49,6 +56,7 @@ void add_age(Lag& lag,
 GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
     : runtime_(services.ports.runtime),
       metadata_(services.metadata),
+      codecs_(services.codecs),
       end_offsets_(monitor.frontend(), server::EndOffsets::From::in_sync_replica),
       client_(services),
       read_(runtime_),
@@ -106,7 +114,7 @@ Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
     BatchCursor cursor(fetched->front().records.span());
     if (cursor.next() != BatchStep::batch) co_return Status();
     const int64_t now_ms = runtime_.wall_time().value();
-    const int64_t written_ms = cursor.batch().max_timestamp().value();
+    const int64_t written_ms = timestamp_at(cursor.batch(), record.offset, codecs_).value();
     std::optional<Instant> written;
     if (written_ms > now_ms - kMaxRecordAge.count() && written_ms <= now_ms)
         written = runtime_.now() + std::chrono::milliseconds(written_ms - now_ms);

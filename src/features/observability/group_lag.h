@@ -67,6 +67,7 @@ private:
 
     Runtime& runtime_;
     const broker::MetadataView& metadata_;
+    Codecs& codecs_;
     server::EndOffsets end_offsets_;
     std::map<broker::PartitionKey, EndHistory> histories_;
     broker::TopicClient client_;
