@@ -378,6 +378,23 @@ class Tiered(Case):
         node.restart("kill")
         wait_until(lambda: not objects(store, topic_id))
 
+    def test_a_purge_deletes_segments_that_a_restore_has_forgotten(self):
+        store = self.enterContext(tempfile.TemporaryDirectory())
+        node = self.enterContext(Broker(f"ottla.remote.storage={store}", *FAST))
+        for topic in ("events", "kept"):
+            create(node, topic)
+            produce(node, topic, LINES)
+            wait_until_remote(node, topic)
+            # A second copy of the same offsets, which the metadata does not list.
+            first = min(objects(store, f"/{topic}-")).rpartition(".")[0]
+            for suffix in (".log", ".indexes", ".rsm-manifest"):
+                shutil.copy(first + suffix, first[:-22] + "A" * 22 + suffix)
+        kept = objects(store, "/kept-")
+        delete(node, "events")
+        cli(node, "topic", "purge", "events")
+        wait_until(lambda: not objects(store, "/events-"))
+        self.assertLessEqual({path for path in kept if not path.endswith(".tmp")}, objects(store, "/kept-"))
+
 
 if __name__ == "__main__":
     unittest.main()

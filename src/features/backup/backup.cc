@@ -258,7 +258,7 @@ private:
             expected.push_back(std::move(some));
         }
         ForgottenSegments forgotten;
-        if (const auto since = retained_since()) forgotten = {point_, *since};
+        if (may_delete_) forgotten = {point_, retained_since()};
         CO_TRY(const UnlistedSegments unlisted,
                co_await find_unlisted_segments(*store_, std::move(expected), forgotten));
         if (!point_ || background_.is_stopped()) co_return fail(ErrorCode::would_block);
@@ -268,6 +268,7 @@ private:
         audit_ = co_await run_on_worker(runtime(), filter);
         if (!forgotten.empty()) {
             CO_TRY_STATUS(co_await check_writer());
+            if (may_delete_) CO_TRY_STATUS(co_await forgotten.remove_purged(*store_));
             if (retained_since()) CO_TRY_STATUS(co_await forgotten.remove_expired(*store_));
         }
         co_return unlisted.requests;

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kManifestSuffix = ".rsm-manifest";
 constexpr size_t kMaxForgottenPerAudit = 256;
+constexpr size_t kMaxKeysPerRemoval = 1000;
 constexpr size_t kParallelRemovals = 8;
 
 }  // namespace
@@ -24,16 +25,25 @@ Offset ForgottenSegments::expired_end(const remote::PartitionId& id) const {
 }
 
 bool ForgottenSegments::may_exist() const {
-    return newest_ && std::ranges::any_of(newest_->partitions, [this](const auto& one) {
-               return expired_end(one.first) > Offset{0};
-           });
+    if (!newest_) return false;
+    const auto has_expired = [this](const auto& one) { return expired_end(one.first) > Offset{0}; };
+    return !newest_->purged.empty() ||
+           (retained_since_ && std::ranges::any_of(newest_->partitions, has_expired));
 }
 
 void ForgottenSegments::consider(const remote::SegmentName& name, const ObjectInfo& object) {
-    if (manifests_.size() < kMaxForgottenPerAudit && object.key.ends_with(kManifestSuffix) &&
-        object.modified <= retained_since_ &&
-        name.start < expired_end({name.partition.topic_id, name.partition.index}))
+    if (newest_ && newest_->purged.contains(name.partition.topic_id)) {
+        if (purged_keys_.size() < kMaxKeysPerRemoval) purged_keys_.push_back(object.key);
+    } else if (manifests_.size() < kMaxForgottenPerAudit && object.key.ends_with(kManifestSuffix) &&
+               retained_since_ && object.modified <= *retained_since_ &&
+               name.start < expired_end({name.partition.topic_id, name.partition.index})) {
         manifests_.push_back(object.key);
+    }
+}
+
+Task<Status> ForgottenSegments::remove_purged(remote::BackupStore& store) const {
+    if (purged_keys_.empty()) co_return Status();
+    co_return co_await store.remove(purged_keys_);
 }
 
 Task<Status> ForgottenSegments::remove_expired(remote::BackupStore& store) const {
