@@ -69,7 +69,6 @@ void live_with(ProducerState& state) {
     }
     CHECK(!state.first_open_transaction(), "every transaction has ended");
     state.expire_before(WallTime{INT64_MAX});
-    state.forget_below(Offset{INT64_MAX});
 }
 
 void producers(ProducerState& state) {

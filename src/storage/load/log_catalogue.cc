@@ -130,8 +130,8 @@ Task<Status> load_from_catalogue(LoadingLog& log, FoundLog found) {
                                          "has an open transaction whose marker may have been "
                                          "deleted"));
     }
-    // Nor the batches there: sequences have gone on.
-    if (found.log_start > entry.end) log.producers.forget_below(found.log_start);
+    // The deleted batches may have continued any sequence, or begun a new epoch.
+    if (found.log_start > entry.end) log.producers.clear();
     CO_TRY(Offset log_end, co_await load_catalogued(log, held, found.log_start));
     Segment& active = log.segments.active();
     if (!active.indexes().is_loaded()) CO_TRY_STATUS(co_await active.load_indexes());

@@ -115,9 +115,7 @@ Task<Offset> load_snapshot(LogState& log, ProducerState& fresh, Offset at_most) 
             fresh.clear();
             continue;
         }
-        // What lies between them is not read again, the end of such a transaction perhaps.
-        const Offset start = log.ends().start();
-        if (known[i] < start) fresh.forget_below(start);
+        if (known[i] < log.ends().start()) fresh.clear();
         co_return known[i];
     }
     co_return Offset{0};
@@ -173,7 +171,7 @@ Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader,
         const auto bytes = co_await read_file(log.directory().files(), snapshot_path(log, known[i]),
                                               kMostSnapshot);
         if (!bytes || !state.load_snapshot(bytes->span())) continue;
-        if (known[i] < from) state.forget_below(from);
+        if (known[i] < from) state.clear();
         from = std::max(from, known[i]);
         break;
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rebuilds the producer state of a log from the newest snapshot that fits and the batches behind it, after a start or a
 // truncation.
+//
+// A snapshot below the log's start contributes nothing, as in Kafka. The deleted batches behind it may have ended a
+// transaction, continued a sequence or begun an epoch, so its state would reject valid batches.
 #pragma once
 
 #include <optional>

@@ -337,16 +337,6 @@ void ProducerState::expire_before(WallTime oldest, WallTime now) {
     update_charge();
 }
 
-void ProducerState::forget_below(Offset start) {
-    for (auto& [id, producer] : producers_) producer.window.clear();
-    while (!open_transactions_.empty() && open_transactions_.begin()->first < start) {
-        Entry& producer = producers_.at(open_transactions_.begin()->second);
-        end_transaction(producer.id, producer);
-        by_age_.push_back(producer);
-    }
-    update_charge();
-}
-
 void ProducerState::clear() {
     producers_.clear();
     open_transactions_.clear();

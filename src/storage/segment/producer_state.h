@@ -123,9 +123,6 @@ public:
     /// What one producer is charged.
     [[nodiscard]] static size_t bytes_per_producer();
     void clear();
-    /// What is known is older than the log's `start`, and what lay between will not be read. Forgets the open
-    /// transactions, whose markers may have been there, and the sequences, which others may have followed.
-    void forget_below(Offset start);
 
     /// First offset of the oldest open transaction.
     [[nodiscard]] std::optional<Offset> first_open_transaction() const;

@@ -23,7 +23,7 @@ public:
     Offset write(Log& log, int64_t producer, bool transactional = true) {
         BatchOptions options;
         options.producer_id = ProducerId{producer};
-        options.producer_epoch = ProducerEpoch{0};
+        options.producer_epoch = epochs[producer];
         options.base_sequence = sequences[producer];
         options.transactional = transactional;
         const auto done = append(log, std::string(150, 'v'), options);
@@ -56,6 +56,7 @@ public:
         return *found;
     }
     std::map<int64_t, int32_t> sequences;
+    std::map<int64_t, ProducerEpoch> epochs;
 };
 
 /// What the records themselves say.
@@ -302,6 +303,33 @@ TEST(Transactions, AProducerWhoseNewestBatchesWereDeletedGoesOnAfterATruncation)
     ASSERT_TRUE(log.delete_records(Offset{4}));
     ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{5})));
     EXPECT_EQ(bench.write(log, 1, false), Offset{5});
+}
+
+TEST(Transactions, AProducerWhoseNewEpochBeganInDeletedBatchesGoesOn) {
+    for (const bool is_truncated : {true, false}) {
+        TransactionBench bench;
+        bench.settings.checkpoint_interval = std::chrono::hours(1);
+        bench.start();
+        Log& log = bench.create("t");
+        bench.write(log, 1, false);
+        ASSERT_TRUE(log.roll());
+        bench.epochs[1] = ProducerEpoch{1};
+        bench.sequences[1] = 0;
+        for (int i = 0; i < 2; ++i) bench.write(log, 1, false);
+        for (int i = 0; i < 3; ++i) bench.write(log, 2, false);
+        bench.replicate(log);
+        bench.run_for(std::chrono::milliseconds(100));
+        ASSERT_TRUE(log.delete_records(Offset{4}));
+        if (is_truncated) {
+            ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{5})));
+            EXPECT_EQ(bench.write(log, 1, false), Offset{5});
+        } else {
+            bench.run_for(std::chrono::seconds(1));
+            bench.power_cut();
+            bench.start();
+            EXPECT_EQ(bench.write(*bench.find("t"), 1, false), Offset{6});
+        }
+    }
 }
 
 Task<> transaction_story(TransactionBench& bench, Log& log, bool& done) {
