@@ -5,6 +5,7 @@ It covers features/observability/topic_metrics, features/observability/server_me
 server/topic_stats and io/process_usage.
 """
 import contextlib
+import gzip
 import json
 import os
 import re
@@ -15,7 +16,7 @@ import urllib.request
 from harness import Broker, cli, free_port, run
 from local_cluster import LocalCluster, wait_until
 from messages import Connection
-from wire import Wire, batch
+from wire import Wire, batch, record, seal
 
 
 class Observed(Broker):
@@ -204,6 +205,23 @@ class GroupLag(unittest.TestCase):
                 series = f'ottla_group_lag_seconds{{group="g{age}",topic="t"}}'
                 wait_until(lambda series=series: series in broker.metrics())
                 self.assertAlmostEqual(broker.metrics()[series], age + time.time() - now, delta=30)
+
+    def test_a_scrape_does_not_decompress_a_batch_past_its_limit(self):
+        two_hours_ago = int((time.time() - 7200) * 1000)
+        with Observed("offsets.topic.num.partitions=1") as broker:
+            with broker.connect() as client:
+                client.succeed("FindCoordinator", 3, {"key": "g"})
+                for topic, megabytes in (("small", 7), ("large", 20)):
+                    client.create_topic(topic, 1)
+                    plain = record(0, bytes(megabytes * 1_000_000)) + record(1, b"x", timestamp_delta=7_000_000)
+                    self.assertEqual(client.produce(topic, seal(2, gzip.compress(plain), two_hours_ago, codec=1))[0], 0)
+                    topics = [{"name": topic, "partitions": [{"partition_index": 0, "committed_offset": 0}]}]
+                    client.succeed("OffsetCommit", 8,
+                                   {"group_id": "g", "generation_id_or_member_epoch": -1, "topics": topics})
+            wait_until(lambda: len(ages(broker, "seconds")) == 2)
+            found = ages(broker, "seconds")
+            self.assertGreaterEqual(found["small"], 7199)
+            self.assertLess(found["large"], 3600)
 
     def test_each_group_has_its_own_age_after_a_restart(self):
         with Observed("offsets.topic.num.partitions=1") as broker:

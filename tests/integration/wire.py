@@ -28,8 +28,8 @@ def varint(value):
     return bytes(out)
 
 
-def record(delta, value, key=None, headers=()):
-    body = b"\0" + varint(0) + varint(delta)
+def record(delta, value, key=None, headers=(), timestamp_delta=0):
+    body = b"\0" + varint(timestamp_delta) + varint(delta)
     for part in (key, value):
         body += varint(-1) if part is None else varint(len(part)) + part
     body += varint(len(headers)) + b"".join(varint(len(part)) + part for header in headers for part in header)

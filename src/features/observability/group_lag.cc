@@ -18,6 +18,8 @@ namespace {
 constexpr size_t kConcurrentTimestampReads = 4;
 /// A read may take a megabyte from a disk or the remote store. With this pause, all together take at most 32 MB/s.
 constexpr std::chrono::nanoseconds kPausePerByte{125};
+/// The shard does nothing else while it decompresses and walks a batch.
+constexpr size_t kMaxExaminedBytes = 8UZ * 1024 * 1024;
 constexpr Duration kMaxTimestampWait = std::chrono::seconds(1);
 /// An older timestamp is taken for something else than a time, such as seconds instead of milliseconds.
 constexpr std::chrono::milliseconds kMaxRecordAge = std::chrono::years(20);
@@ -28,10 +30,18 @@ struct Readers {
     size_t groups = 0;
 };
 
-/// One batch can span hours, as in an import. Its max timestamp stands in if it has no such record.
-WallTime timestamp_at(const BatchView& batch, Offset offset, Codecs& codecs) {
-    const auto found = storage::first_record_at(batch, kNoTimestamp, offset, codecs);
-    return found && *found ? (*found)->timestamp : batch.max_timestamp();
+struct FoundTimestamp {
+    WallTime timestamp;
+    size_t examined_bytes = 0;
+};
+
+/// One batch can span hours, as in an import. Its max timestamp stands in if it is too large, or has no such record.
+FoundTimestamp timestamp_at(const BatchView& batch, Offset offset, Codecs& codecs) {
+    const auto plain = codecs.records_of(batch, kMaxExaminedBytes);
+    if (!plain || plain->size() > kMaxExaminedBytes)
+        return {batch.max_timestamp(), kMaxExaminedBytes};
+    const auto found = storage::first_record_at(batch, *plain, kNoTimestamp, offset);
+    return {found && *found ? (*found)->timestamp : batch.max_timestamp(), plain->size()};
 }
 
 /// Of one partition, whose oldest unread record is at `oldest`. `queue` is null unless the group is one.
@@ -114,12 +124,14 @@ Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
     BatchCursor cursor(fetched->front().records.span());
     if (cursor.next() != BatchStep::batch) co_return Status();
     const int64_t now_ms = runtime_.wall_time().value();
-    const int64_t written_ms = timestamp_at(cursor.batch(), record.offset, codecs_).value();
+    const FoundTimestamp found = timestamp_at(cursor.batch(), record.offset, codecs_);
+    const int64_t written_ms = found.timestamp.value();
     std::optional<Instant> written;
     if (written_ms > now_ms - kMaxRecordAge.count() && written_ms <= now_ms)
         written = runtime_.now() + std::chrono::milliseconds(written_ms - now_ms);
     history->second.add_older(written, record.offset);
-    const Duration pause = kPausePerByte * static_cast<int64_t>(fetched->front().records.size());
+    const size_t bytes = std::max(fetched->front().records.size(), found.examined_bytes);
+    const Duration pause = kPausePerByte * static_cast<int64_t>(bytes);
     if (pause < std::chrono::milliseconds(1)) co_return Status();
     co_return co_await reads_.sleep_for(pause);
 }

@@ -41,6 +41,13 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
                                                          Offset log_start,
                                                          Codecs& codecs) {
     TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
+    return first_record_at(batch, plain, at, log_start);
+}
+
+Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
+                                                         std::span<const std::byte> plain,
+                                                         WallTime at,
+                                                         Offset log_start) {
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,11 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
                                                          WallTime at,
                                                          Offset log_start,
                                                          Codecs& codecs);
+/// The same for a caller that has decompressed the batch's records into `plain`.
+Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
+                                                         std::span<const std::byte> plain,
+                                                         WallTime at,
+                                                         Offset log_start);
 
 /// What the readers of all logs in one directory share.
 struct ReadCaches {
