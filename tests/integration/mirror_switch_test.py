@@ -381,6 +381,21 @@ class LivingWithIt(TwoSites):
         wait_for(self.west, "orders", "east", state="mirroring", log_end=1)
         wait_until(lambda: committed(self.west, "g") == {"t": 1})
 
+    def test_a_repeated_adoption_fails_for_a_paused_topic(self):
+        self.mirror()
+        do(self.west, "mirror failover m --all-topics --execute")
+        do(self.west, "produce t", "test\n")
+        do(self.east, "produce t", "d\n")
+        self.assertIn("source lacks: t", failure(self.west, "mirror alter m --adopt"))
+        do(self.west, "mirror pause m t")
+        self.assertIn("source lacks: t", failure(self.west, "mirror alter m --adopt"))
+        # Without its source, the resumed partition is neither stopped nor compared.
+        self.east.stop()
+        cli(self.west, "mirror", "resume", "m", "t", "--timeout-ms=2000", check=False)
+        do(self.west, "mirror pause m t")
+        self.east.start()
+        self.assertIn("are paused, and have not been compared: t", failure(self.west, "mirror alter m --adopt"))
+
     def test_a_queue_keeps_its_settings_and_dead_letters(self):
         do(self.east, "topic create dlq.t --config errors.deadletterqueue.group.enable=true")
         own = {"share.auto.offset.reset": "earliest", "ottla.share.ordering": "key"}

@@ -320,7 +320,9 @@ void Setup::add_unconfirmed_adoptions() {
         const auto is_unconfirmed = [&](const auto& partition) {
             return entry.of(topic->id, partition.first).contains(key::kUnconfirmed);
         };
-        if (MirroredTopic(image, topic->name).state == MirrorState::mirroring &&
+        const MirrorState state = MirroredTopic(image, topic->name).state;
+        if ((state == MirrorState::mirroring || state == MirrorState::paused) &&
+            !controller::is_placeholder(image, mirror_.name, topic->name) &&
             entry.of(topic->id).contains(key::kAdoptedAt) &&
             check_.cluster().find(topic->name) != nullptr &&
             std::ranges::any_of(topic->partitions, is_unconfirmed)) {
@@ -351,6 +353,9 @@ Task<Status> Setup::adopt(Background& background) {
 Task<Status> Setup::wait_for_comparison(Background& background, Instant began) {
     std::set<std::string> stopped;
     std::set<std::string> unknown;
+    const auto is_paused = [this](const std::string& name) {
+        return MirroredTopic(destination_.image(), name).state == MirrorState::paused;
+    };
     do {
         CO_TRY_STATUS(co_await background.sleep_for(250ms));
         const Survey survey = co_await destination_.survey(mirror_.name);
@@ -373,18 +378,22 @@ Task<Status> Setup::wait_for_comparison(Background& background, Instant began) {
                     (one.status ? unknown : stopped).insert(topic->name);
             }
         }
-    } while (!unknown.empty() && destination_.now() < deadline_);
+    } while (!std::ranges::all_of(unknown, is_paused) && destination_.now() < deadline_);
     if (!stopped.empty())
         co_return rejected(
             fmt::format("these topics may have records that the source lacks: {}. Save those "
                         "records and delete the local topics, which are then copied whole. If this "
                         "side is the right one, `ottla mirror failover` makes them writable again",
                         some_of(stopped)));
-    if (!unknown.empty())
-        co_return rejected(fmt::format(
-            "these topics have not been compared yet: {}. See `ottla mirror describe {}`",
-            some_of(unknown), mirror_.name));
-    co_return Status();
+    if (unknown.empty()) co_return Status();
+    if (std::ranges::all_of(unknown, is_paused))
+        co_return rejected(
+            fmt::format("these topics are paused, and have not been compared: {}. Run `ottla "
+                        "mirror resume {} --all-topics`",
+                        some_of(unknown), mirror_.name));
+    co_return rejected(
+        fmt::format("these topics have not been compared yet: {}. See `ottla mirror describe {}`",
+                    some_of(unknown), mirror_.name));
 }
 
 void Setup::report_topics(bool is_done) {
