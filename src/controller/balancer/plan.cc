@@ -181,10 +181,13 @@ private:
     bool is_paused() {
         if (const BrokerId old = metadata::first_without_extensions(image_.brokers);
             old != kNoBroker) {
+            // After a restore, the registration of a broker that has not started says nothing of its version.
+            const char* const runs =
+                image_.broker(old)->fenced ? "is not running, and may be" : "runs";
             for (Plan::GoalStatus& goal : plan_.goals)
                 goal.blocked = fmt::format(
-                    "broker {} runs Kafka or an older Ottla; `ottla broker drain` still works",
-                    old.value());
+                    "broker {} {} Kafka or an older Ottla; `ottla broker drain` still works",
+                    old.value(), runs);
             return true;
         }
         if (input_.is_preview || input_.now >= input_.seen.last_change + kFirstReportTimeout)

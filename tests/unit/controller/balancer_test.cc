@@ -484,6 +484,8 @@ TEST_F(BalancerTest, ABrokerWithoutTheFeaturePausesItAndExcludesQueueSettings) {
     EXPECT_THAT(blocked(Goal::balance), HasSubstr("broker 3 runs Kafka"));
     EXPECT_THAT(alter(32, "g", "ottla.share.ordering", "key"), HasSubstr("node 3"));
     fence(3);
+    EXPECT_EQ(settle(), 0U);
+    EXPECT_THAT(blocked(Goal::balance), HasSubstr("broker 3 is not running"));
     apply(controller.unregister_broker({.broker_id = 3}).records);
     EXPECT_EQ(alter(2, "t", "ottla.delivery.headers.enable", "true"), "");
     EXPECT_EQ(
