@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kManifestSuffix = ".rsm-manifest";
 constexpr size_t kMaxForgottenPerAudit = 256;
-constexpr size_t kMaxKeysPerRemoval = 1000;
+constexpr size_t kMaxPurgedKeysPerAudit = 1000;
 constexpr size_t kParallelRemovals = 8;
 
 }  // namespace
@@ -33,7 +33,7 @@ bool ForgottenSegments::may_exist() const {
 
 void ForgottenSegments::consider(const remote::SegmentName& name, const ObjectInfo& object) {
     if (newest_ && newest_->purged.contains(name.partition.topic_id)) {
-        if (purged_keys_.size() < kMaxKeysPerRemoval) purged_keys_.push_back(object.key);
+        if (purged_keys_.size() < kMaxPurgedKeysPerAudit) purged_keys_.push_back(object.key);
     } else if (manifests_.size() < kMaxForgottenPerAudit && object.key.ends_with(kManifestSuffix) &&
                retained_since_ && object.modified <= *retained_since_ &&
                name.start < expired_end({name.partition.topic_id, name.partition.index})) {
