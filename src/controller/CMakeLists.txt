@@ -5,7 +5,7 @@ ottla_module(controller PROTOCOL COLD
     UNIT balancer/balancer.cc balancer/driver.cc balancer/plan.cc balancer/usage.cc
     UNIT balancer/layout.cc balancer/departures.cc balancer/stored_loads.cc
         balancer/load_history.cc balancer/load_leveler.cc balancer/placement.cc
-    UNIT clocks.cc decision_batches.cc driver.cc proposer.cc
+    UNIT clocks.cc decision_batches.cc driver.cc image_replay.cc proposer.cc snapshotter.cc
     UNIT mirrors.cc
     UNIT recovery_records.cc trash.cc
     UNIT slow_disks.cc

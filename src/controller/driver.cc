@@ -21,9 +21,7 @@
 #include "controller/scram_credentials.h"
 #include "controller/trash.h"
 #include "metadata/backup.h"
-#include "metadata/changes.h"
 #include "metadata/features.h"
-#include "metadata/image_records.h"
 #include "ottla/check.h"
 #include "ottla/workers.h"
 #include "raft/description.h"
@@ -32,9 +30,6 @@
 namespace ottla::controller {
 namespace {
 
-constexpr size_t kRecordsPerSnapshotBatch = 1000;
-/// A few hundred records, or a few milliseconds.
-constexpr size_t kMaxInlineReplayBytes = 16UZ * 1024;
 /// How long a start asks one leader how far it is, before it looks again who leads.
 constexpr Duration kCatchUpRound = std::chrono::seconds(1);
 
@@ -50,18 +45,6 @@ public:
 private:
     FoundMetadata& judge_;
 };
-
-Buffer encode_image(const raft::SnapshotHead& head, const metadata::MetadataImage& image) {
-    raft::SnapshotEncoder encoder(head);
-    std::vector<raft::VersionedRecord> some;
-    metadata::for_each_record(image, [&](protocol::MetadataRecord record) {
-        const int16_t version = metadata::record_version(record, image.metadata_version());
-        some.push_back({std::move(record), version});
-        if (some.size() == kRecordsPerSnapshotBatch) encoder.add(std::exchange(some, {}));
-    });
-    encoder.add(some);
-    return encoder.finish();
-}
 
 Buffer standby_response(int16_t version) {
     const protocol::BrokerHeartbeatResponse standby{
@@ -79,13 +62,12 @@ ControllerDriver::ControllerDriver(Ports ports,
       listener_(listener),
       controller_(options_.cluster_id, options_.settings, options_.raft.faults),
       access_(options_.settings),
-      published_(std::make_shared<metadata::MetadataImage>()),
-      delta_(*published_),
-      last_snapshot_(ports.runtime.now()),
+      replay_(ports.runtime, options_.raft.faults.small_metadata_batches),
       replayed_(ports.runtime),
       leadership_changed_(ports.runtime),
       brokers_changed_(ports.runtime),
-      gate_(ports.runtime) {}
+      gate_(ports.runtime),
+      snapshotter_(ports.runtime, gate_, options_.snapshots, replay_, listener) {}
 
 Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports ports,
                                                                        ControllerOptions options,
@@ -118,9 +100,9 @@ Task<Status> ControllerDriver::start() {
         // This node may have been elected meanwhile; then it is ready when its controller is.
         if (caught_up && !raft_->is_leader()) {
             // If the snapshot has everything, the first fetch may not have come back to publish it.
-            if (begins_with_snapshot_ && !is_replaying_)
-                publish(finish_delta(raft_->applied_kraft_version()));
-            if (begins_with_snapshot_) {
+            if (replay_.has_new_snapshot() && !replay_.is_running())
+                publish(replay_.update_image_now(raft_->applied_kraft_version()));
+            if (replay_.has_new_snapshot()) {
                 (void)co_await replayed_.wait();
                 continue;
             }
@@ -194,15 +176,16 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::describe_balancer(
 Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     CO_TRY_STATUS(co_await raft_->wait_committed(own));
     CO_TRY_STATUS(co_await abort_open_transaction());
-    CO_TRY_STATUS(co_await proposer_->load(published_, own.epoch));
+    CO_TRY_STATUS(co_await proposer_->load(image(), own.epoch));
     const Instant now = ports_.runtime.now();
     controller_.sessions().advance(now);
-    controller_.sessions().begin_term(*published_, raft_->raft().silent_leader());
+    controller_.sessions().begin_term(*image(), raft_->raft().silent_leader());
     upkeep_.begin_term(now);
+    const BootstrapSnapshot& bootstrap = replay_.bootstrap();
     std::vector<protocol::MetadataRecord> records = controller_.activate(
-        bootstrap_.proposal().empty() ? options_.bootstrap : bootstrap_.proposal());
+        bootstrap.proposal().empty() ? options_.bootstrap : bootstrap.proposal());
     if (records.empty()) {
-        records = bootstrap_.unlogged(*published_);
+        records = bootstrap.unlogged(*image());
     } else {
         CO_TRY_STATUS(add_first_users(records));
         records.insert(records.end() - 1, default_trash_retention());
@@ -220,8 +203,8 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
     const raft::Term recovery = raft().quorum().lineage.recovery();
     if (recovery.epoch == own.epoch || !is_recovery_complete()) {
-        auto make = [image = published_, recovery] {
-            return recovery_records(*image, recovery.timestamp, recovery.epoch);
+        auto make = [published = image(), recovery] {
+            return recovery_records(*published, recovery.timestamp, recovery.epoch);
         };
         records = co_await run_on_worker(ports_.runtime, make);
         CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
@@ -231,7 +214,7 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
 
 bool ControllerDriver::is_recovery_complete() const {
     const raft::Term& recovery = raft().quorum().lineage.recovery();
-    return !recovery.is_recovery || has_recovery_records(*published_, recovery.timestamp);
+    return !recovery.is_recovery || has_recovery_records(*image(), recovery.timestamp);
 }
 
 void ControllerDriver::truncated(std::span<const Buffer> batches) {
@@ -263,7 +246,7 @@ Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
         if (max_idle && now - idle_since >= *max_idle) {
             idle_since = now;
             std::vector<protocol::MetadataRecord> no_op{protocol::NoOpRecord{}};
-            if (committed_end_ == end) (void)co_await proposer_->propose(std::move(no_op), term);
+            if (replay_.end() == end) (void)co_await proposer_->propose(std::move(no_op), term);
             continue;
         }
         const Instant due =
@@ -289,7 +272,7 @@ std::optional<Duration> ControllerDriver::max_idle_interval() const {
 }
 
 void ControllerDriver::broker_disconnected(BrokerId id, BrokerEpoch epoch, Instant connected) {
-    const metadata::Broker* const known = published_->broker(id);
+    const metadata::Broker* const known = image()->broker(id);
     if (known == nullptr || known->epoch != epoch) return;
     controller_.sessions().advance(ports_.runtime.now());
     controller_.sessions().disconnected(id, epoch, connected);
@@ -306,8 +289,8 @@ void ControllerDriver::broker_ended(BrokerId id, BrokerEpoch epoch, Instant conn
 bool ControllerDriver::note_heartbeat(const ControllerAsk& ask) {
     const auto request = heartbeat_in(ask);
     if (!request) return false;
-    access_.follow(*published_);
-    const auto permitted = permit(access_, *published_, ask);
+    access_.follow(*image());
+    const auto permitted = permit(access_, *image(), ask);
     if (!permitted || permitted->refusal) return false;
     const std::optional<HeartbeatTiming> timing = declared_timing(*request);
     controller_.sessions().advance(ports_.runtime.now());
@@ -334,7 +317,7 @@ Status ControllerDriver::add_first_users(std::vector<protocol::MetadataRecord>& 
 
 /// A leader before us died between a Begin and its End; nothing behind it would ever be seen.
 Task<Status> ControllerDriver::abort_open_transaction() {
-    if (!is_in_transaction_) co_return Status();
+    if (!replay_.is_in_transaction()) co_return Status();
     const raft::Raft& raft = raft_->raft();
     const std::vector<raft::VersionedRecord> abort{
         {protocol::AbortTransactionRecord{"the leader changed"}, 0}};
@@ -375,7 +358,7 @@ Result<Buffer> ControllerDriver::describe_quorum(const ControllerAsk& ask) const
                                           ports_.runtime.now() - raft_->raft().now());
     for (auto& node : response.nodes) {
         // A static quorum knows no endpoints; the controllers registered theirs.
-        const auto* const known = published_->controllers.find(BrokerId{node.node_id});
+        const auto* const known = image()->controllers.find(BrokerId{node.node_id});
         if (!node.listeners.empty() || known == nullptr) continue;
         for (const metadata::ListenerEndpoint& endpoint : (*known)->endpoints) {
             node.listeners.push_back({endpoint.listener, endpoint.host, endpoint.port});
@@ -387,9 +370,9 @@ Result<Buffer> ControllerDriver::describe_quorum(const ControllerAsk& ask) const
 /// Anybody may read the clock, but only a registered broker can hold up the trash with its own.
 Buffer ControllerDriver::exchange_clocks(const ControllerAsk& request) {
     const std::optional<ClockReading> reading = reading_in(request);
-    if (reading && published_->broker(reading->node) != nullptr &&
+    if (reading && image()->broker(reading->node) != nullptr &&
         raft().voters().find(reading->node) == nullptr) {
-        access_.follow(is_active() ? controller_.image() : *published_);
+        access_.follow(is_active() ? controller_.image() : *image());
         const std::string principal = request.asker.principal_type + ':' + request.asker.principal;
         if (access_.allow({principal, request.asker.host}, security::Operation::cluster_action,
                           security::ResourceType::cluster, security::kCluster))
@@ -463,148 +446,41 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
 // The committed log.
 
 Status ControllerDriver::load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) {
-    delta_.emplace(metadata::MetadataImage{});
-    is_in_transaction_ = false;
-    begins_with_snapshot_ = true;
-    bootstrap_ = {};
-    if (id.end == Offset{0}) {
-        bootstrap_ = BootstrapSnapshot(snapshot.records);
-    } else {
-        for (const auto& record : snapshot.records) TRY_STATUS(delta_->replay(record));
-    }
-    committed_end_ = id.end;
-    committed_epoch_ = id.epoch;
-    committed_timestamp_ = snapshot.last_contained_timestamp;
-    return {};
-}
-
-Status ControllerDriver::replay_batch(const BatchView& batch) {
-    if (batch.is_control()) return {};
-    TRY(const auto records, raft::decode_batch(batch));
-    for (const auto& record : bootstrap_.replay_before(records)) TRY_STATUS(delta_->replay(record));
-    for (const protocol::MetadataRecord& record : records) TRY_STATUS(delta_->replay(record));
-    return {};
-}
-
-Status ControllerDriver::replay_committed(std::span<const Buffer> batches) {
-    for (const Buffer& batch : batches) {
-        const BatchView view{batch.span()};
-        const Status done = replay_batch(view);
-        if (done) continue;
-        return fail(done.error().code,
-                    fmt::format("metadata log, batch at offset {}: {}", view.base_offset().value(),
-                                done.error().detail));
-    }
-    return {};
+    return replay_.load_snapshot(id, snapshot);
 }
 
 Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
     if (options_.raft.witness != nullptr) {
         options_.raft.witness->metadata_committed(options_.raft.self.id, batches);
     }
-    size_t bytes = 0;
-    for (const Buffer& batch : batches) bytes += batch.size();
-    // The end of a transaction applies all of its records.
-    const bool is_long = bytes > kMaxInlineReplayBytes || is_in_transaction_ ||
-                         options_.raft.faults.small_metadata_batches;
-    auto replay = [this, batches] { return replay_committed(batches); };
-    has_large_delta_ = has_large_delta_ || is_long;
-    is_replaying_ = true;
-    const Status replayed = co_await run_on_worker(ports_.runtime, replay, is_long);
-    is_replaying_ = false;
+    Status replayed = co_await replay_.replay(batches);
     replayed_.notify_all();
-    CO_TRY_STATUS(replayed);
-    const BatchView last{batches.back().span()};
-    is_in_transaction_ = delta_->in_transaction();
-    new_bytes_ += static_cast<int64_t>(bytes);
-    committed_end_ = last.offset_end();
-    committed_epoch_ = last.leader_epoch();
-    committed_timestamp_ = last.max_timestamp();
-    co_return Status();
+    co_return replayed;
 }
 
 Task<> ControllerDriver::caught_up() {
-    auto finish = [this, version = raft_->applied_kraft_version()] {
-        return finish_delta(version);
-    };
-    is_replaying_ = true;
-    Publication next = co_await run_on_worker(ports_.runtime, finish, has_large_delta_);
-    is_replaying_ = false;
-    publish(std::move(next));
+    publish(co_await replay_.update_image(raft_->applied_kraft_version()));
     replayed_.notify_all();
 }
 
-ControllerDriver::Publication ControllerDriver::finish_delta(int16_t kraft_version) {
-    delta_->set_kraft_version(kraft_version);
-    Publication next{delta_->finish(committed_end_, committed_epoch_, committed_timestamp_)};
-    next.changes = begins_with_snapshot_ ? metadata::changes_between(*published_, *next.image)
-                                         : delta_->changes();
-    delta_ = delta_->next_delta(*next.image);
-    return next;
-}
-
-void ControllerDriver::publish(Publication next) {
-    begins_with_snapshot_ = has_large_delta_ = false;
-    const metadata::ImagePtr before = std::exchange(published_, std::move(next.image));
-    metadata::MetadataChanges& changes = next.changes;
+void ControllerDriver::publish(ImageReplay::Update update) {
+    metadata::MetadataChanges& changes = update.changes;
     if (!changes.brokers.empty() || !changes.configs.empty()) brokers_changed_.notify_all();
-    tell_of_brokers(*before, changes);
+    tell_of_brokers(*update.before, changes);
     if (balancer_) balancer_->published(changes);
-    listener_.published(published_, std::move(changes));
-    consider_snapshot();
+    listener_.published(image(), std::move(changes));
+    snapshotter_.start_if_due(*raft_);
 }
 
 /// Once in the cluster's logs: the active controller does.
 void ControllerDriver::tell_of_brokers(const metadata::MetadataImage& before,
                                        const metadata::MetadataChanges& changes) const {
     if (!is_active()) return;
-    if (options_.events != nullptr) options_.events->count(before, *published_, changes);
+    if (options_.events != nullptr) options_.events->count(before, *image(), changes);
     if (options_.raft.log == nullptr) return;
-    for (const BrokerNews& one : broker_news(before, *published_, changes)) {
+    for (const BrokerNews& one : broker_news(before, *image(), changes)) {
         options_.raft.log->write(one.level, one.line);
     }
-}
-
-/// A moment when nothing else is proposed is worth waiting for: then the log goes on behind the snapshot, and
-/// the next start reads nothing twice.
-void ControllerDriver::consider_snapshot() {
-    const SnapshotRule& rule = options_.snapshots;
-    if (taking_snapshot_ || new_bytes_ == 0 || is_in_transaction_) return;
-    const Duration since = ports_.runtime.now() - last_snapshot_;
-    const bool large = rule.bytes > 0 && new_bytes_ >= rule.bytes;
-    const bool late = rule.interval > Duration{0} && since >= rule.interval;
-    if (!large && !late) return;
-    const bool quiet = committed_end_ == raft_->raft().log_end();
-    if (!quiet && new_bytes_ < 2 * rule.bytes) return;
-    taking_snapshot_ = true;
-    ports_.runtime.spawn(take_snapshot(published_));
-}
-
-Task<> ControllerDriver::take_snapshot(metadata::ImagePtr image) {
-    const Gate::Pass inside = gate_.enter();
-    if (!inside) co_return;
-    new_bytes_ = 0;
-    last_snapshot_ = ports_.runtime.now();
-    auto storing = store_snapshot(std::move(image));
-    const Status stored = co_await std::move(storing);
-    taking_snapshot_ = false;
-    if (gate_.is_closed()) co_return;
-    listener_.snapshot_taken(stored);
-    // The next may have become due meanwhile, and a quiet cluster commits nothing that would ask again.
-    if (stored && published_->end == committed_end_) consider_snapshot();
-}
-
-Task<Status> ControllerDriver::store_snapshot(metadata::ImagePtr image) {
-    raft::SnapshotHead head;
-    head.id = {image->end, image->epoch};
-    head.now = ports_.runtime.wall_time();
-    head.last_contained_timestamp = image->timestamp;
-    head.kraft_version = image->kraft_version;
-    const raft::VoterSet* const voters = raft_->raft().quorum().voters_before(image->end);
-    if (image->kraft_version > 0 && voters != nullptr) head.voters = *voters;
-    auto encode = [&] { return encode_image(head, *image); };
-    Buffer content = co_await run_on_worker(ports_.runtime, encode);
-    co_return co_await raft_->store_snapshot(head.id, std::move(content));
 }
 
 void ControllerDriver::failed(const Error& why) {

@@ -28,9 +28,10 @@
 
 #include "controller/access_rules.h"
 #include "controller/answers.h"
-#include "controller/bootstrap_snapshot.h"
 #include "controller/found_metadata.h"
+#include "controller/image_replay.h"
 #include "controller/proposer.h"
+#include "controller/snapshotter.h"
 #include "controller/upkeep.h"
 #include "metadata/delta.h"
 #include "ottla/ports.h"
@@ -50,27 +51,19 @@ class Queue;
 namespace ottla::controller {
 
 /// Told on the control shard, between two turns of the quorum's loop. Must not block.
-class MetadataListener {
+class MetadataListener : public SnapshotListener {
 public:
     /// `image` is committed; `changes` is what is new since the one before (the first time: all).
     virtual void published(metadata::ImagePtr image, metadata::MetadataChanges changes) = 0;
     /// Who is asked from now on; kNoBroker: nobody for the moment. This node is named once its controller is
     /// active.
     virtual void controller_changed(BrokerId active) = 0;
-    /// The metadata log has a snapshot more, or why not: it grows until the next one, nothing is lost.
-    virtual void snapshot_taken(const Status& how) = 0;
     /// The metadata log is lost (failed sync) or cannot be followed (unsupported record): say why
     /// and end the process.
     virtual void quorum_failed(const Error& why) = 0;
 
 protected:
     ~MetadataListener() = default;
-};
-
-/// When a snapshot is made, by Kafka's rule: after so many bytes, or so long with anything new; 0: never that.
-struct SnapshotRule {
-    int64_t bytes = 20LL * 1024 * 1024;
-    Duration interval = std::chrono::hours(1);
 };
 
 class EventCounters;
@@ -135,7 +128,7 @@ public:
     void broker_ended(BrokerId id, BrokerEpoch epoch, Instant connected);
 
     /// The last published image; empty before start().
-    [[nodiscard]] metadata::ImagePtr image() const { return published_; }
+    [[nodiscard]] metadata::ImagePtr image() const { return replay_.image(); }
     [[nodiscard]] const raft::Raft& raft() const { return raft_->raft(); }
     [[nodiscard]] const raft::QuorumContact& contact() const { return raft_->contact(); }
     [[nodiscard]] bool hears_other_cluster() const { return raft_->hears_other_cluster(); }
@@ -158,26 +151,14 @@ public:
     Task<Status> committed(std::span<const Buffer> batches) override;
     void truncated(std::span<const Buffer> batches) override;
     Task<> caught_up() override;
-    struct Publication {
-        metadata::ImagePtr image;
-        metadata::MetadataChanges changes;
-    };
-    /// Changes nothing but `delta_`, so a worker may run it.
-    Publication finish_delta(int16_t kraft_version);
-    void publish(Publication next);
     void leadership_changed(const raft::Leadership& now) override;
     void failed(const Error& why) override;
 
 private:
     ControllerDriver(Ports ports, ControllerOptions options, MetadataListener& listener);
-    /// These two use only `delta_` and `bootstrap_`, and may run on a worker thread.
-    Status replay_committed(std::span<const Buffer> batches);
-    Status replay_batch(const BatchView& batch);
+    void publish(ImageReplay::Update update);
     void tell_of_brokers(const metadata::MetadataImage& before,
                          const metadata::MetadataChanges& changes) const;
-    void consider_snapshot();
-    Task<> take_snapshot(metadata::ImagePtr image);
-    Task<Status> store_snapshot(metadata::ImagePtr image);
     Task<> take_office(raft::Proposed own);
     Task<Status> prepare_office(raft::Proposed own);
     Task<Status> abort_open_transaction();
@@ -205,22 +186,7 @@ private:
     std::shared_ptr<balancer::BalancerDriver> balancer_;
     AccessRules access_;
     FoundMetadata found_;
-    BootstrapSnapshot bootstrap_;
-    metadata::ImagePtr published_;
-    /// Committed records since published_, or since the snapshot that made it void.
-    std::optional<metadata::MetadataDelta> delta_;
-    /// A worker may be changing `delta_`.
-    bool is_replaying_ = false;
-    bool has_large_delta_ = false;
-    bool is_in_transaction_ = false;
-    bool begins_with_snapshot_ = false;
-    Offset committed_end_{0};
-    LeaderEpoch committed_epoch_{0};
-    WallTime committed_timestamp_{0};
-    /// Since the last snapshot.
-    int64_t new_bytes_ = 0;
-    Instant last_snapshot_;
-    bool taking_snapshot_ = false;
+    ImageReplay replay_;
     /// The epoch in which this controller is active, as far as this node still leads it.
     std::optional<LeaderEpoch> office_;
     std::optional<Error> failure_;
@@ -229,6 +195,7 @@ private:
     /// Something that the upkeep may have to do with.
     Event brokers_changed_;
     Gate gate_;
+    Snapshotter snapshotter_;
 };
 
 }  // namespace ottla::controller

@@ -52,7 +52,9 @@ EXTRA = {
     "src/audit/file_sink": {"storage"},
     "src/controller/decision_batches": {"raft"},
     "src/controller/driver": {"raft"},
+    "src/controller/image_replay": {"raft"},
     "src/controller/proposer": {"raft"},
+    "src/controller/snapshotter": {"raft"},
 }
 
 # Third-party headers and the only places that may include them (path prefixes).
