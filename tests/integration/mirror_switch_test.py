@@ -232,6 +232,13 @@ class Offsets(TwoSites):
         do(self.west, "mirror promote m output --execute")
         self.assertEqual(committed(self.west, "app"), {"t": 4})
 
+    def test_alter_names_a_group_that_is_ahead_once(self):
+        do(self.west, "mirror pause m output")
+        do(self.east, "produce output", "x\n")
+        commit(self.east, "app", "t", 2)
+        wait_until(lambda: group_states(self.west) == {"app": "ahead"})
+        self.assertEqual(said(self.west, "mirror alter m --set sync.interval.ms=200").count("is ahead"), 1)
+
     def test_a_failover_names_the_groups_and_what_it_does_not_know(self):
         commit(self.west, "tested", "t", 1)
         commit(self.east, "tested", "t", 3)
@@ -394,7 +401,10 @@ class LivingWithIt(TwoSites):
         cli(self.west, "mirror", "resume", "m", "t", "--timeout-ms=2000", check=False)
         do(self.west, "mirror pause m t")
         self.east.start()
-        self.assertIn("are paused, and have not been compared: t", failure(self.west, "mirror alter m --adopt"))
+        self.assertIn("not been compared: t. Resume them, and repeat", failure(self.west, "mirror alter m --adopt"))
+        self.assertNotIn("resume it", said(self.west, "mirror failover m --all-topics"))
+        cli(self.west, "mirror", "resume", "m", "t", check=False)
+        self.assertIn("source lacks: t", failure(self.west, "mirror alter m --adopt"))
 
     def test_a_queue_keeps_its_settings_and_dead_letters(self):
         do(self.east, "topic create dlq.t --config errors.deadletterqueue.group.enable=true")

@@ -135,6 +135,10 @@ Task<Status> Setup::apply(Background& background, Assessment& plan) {
     Survey survey = co_await destination_.survey(mirror_.name);
     Observation seen{.purpose = Purpose::set_up, .survey = std::move(survey)};
     Assessment after = co_await assess(destination_, mirror_, std::move(seen));
+    // Both assessments report what concerns the whole mirror, such as a group that is ahead.
+    std::set<std::string_view> texts;
+    for (const Finding& one : after.findings) texts.insert(one.text);
+    std::erase_if(plan.findings, [&](const Finding& one) { return texts.contains(one.text); });
     plan.findings.insert(plan.findings.begin(), after.findings.begin(), after.findings.end());
     for (const TopicView& topic : after.view.topics) {
         if (command_.adopts && topic.state == MirrorState::promoted)
@@ -388,9 +392,9 @@ Task<Status> Setup::wait_for_comparison(Background& background, Instant began) {
     if (unknown.empty()) co_return Status();
     if (std::ranges::all_of(unknown, is_paused))
         co_return rejected(
-            fmt::format("these topics are paused, and have not been compared: {}. Run `ottla "
-                        "mirror resume {} --all-topics`",
-                        some_of(unknown), mirror_.name));
+            fmt::format("these topics are paused, and have not been compared: {}. Resume them, "
+                        "and repeat this command",
+                        some_of(unknown)));
     co_return rejected(
         fmt::format("these topics have not been compared yet: {}. See `ottla mirror describe {}`",
                     some_of(unknown), mirror_.name));

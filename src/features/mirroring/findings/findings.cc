@@ -136,8 +136,8 @@ private:
         const bool is_paused = topic.state == MirrorState::paused;
         if (is_paused)
             found_.push_back({Severity::obstacle, "paused",
-                              fmt::format("topic {} is paused", topic.name), "resume it",
-                              topic.name});
+                              fmt::format("topic {} is paused", topic.name),
+                              is_for(Purpose::fail_over) ? "" : "resume it", topic.name});
         add_for_partitions(topic, Severity::obstacle, "stopped", "", [](const PartitionView& one) {
             return one.state == "stopped" ? " is stopped: " + one.problem : "";
         });
