@@ -11,23 +11,24 @@ namespace {
 constexpr size_t kSearchPiece = 128UZ * 1024;
 constexpr size_t kMostNotes = 256;
 
-/// The batch that begins at `position`, if it is sound, and what follows it too, as far as it is
-/// there: a record may hold bytes that look like a batch.
-Task<Result<bool>> is_sound(SealedSegment segment,
-                            uint64_t position,
-                            uint64_t end,
-                            PieceRules rules) {
+/// The base offset of the batch that begins at `position`, if it is sound, and what follows it too, as far as it is
+/// there: a record may hold bytes that look like a batch. The offset comes from the verified bytes, because
+/// another read may differ if the page cache has lost a write meanwhile.
+Task<Result<std::optional<Offset>>> sound_base(SealedSegment segment,
+                                               uint64_t position,
+                                               uint64_t end,
+                                               PieceRules rules) {
     rules.room = end - position;
     rules.landmark.reset();
     size_t length = std::min<uint64_t>(kBatchHeaderBytes, rules.room);
     for (int steps = 0; steps < 3; ++steps) {
         CO_TRY(const Buffer bytes, co_await segment.read(position, length));
         const PieceVerdict verdict = check_piece(bytes.span(), rules);
-        if (verdict.damage || bytes.size() < length) co_return false;
-        if (verdict.sound > 0) co_return true;
+        if (verdict.damage || bytes.size() < length) co_return std::nullopt;
+        if (verdict.sound > 0) co_return BatchView(bytes.span()).base_offset();
         length = std::min<uint64_t>(verdict.needed, rules.room);
     }
-    co_return false;
+    co_return std::nullopt;
 }
 
 /// Behind the records that a head names, if its batch can stand there.
@@ -62,11 +63,8 @@ Task<Result<Resumption>> find_sound(Runtime& runtime,
     std::optional<Resumption> stated;
     if (behind == end) stated = Resumption{end, rules.limit};
     if (behind >= position + kBatchHeaderBytes && behind < end) {
-        CO_TRY(const bool sound, co_await is_sound(segment, behind, end, rules));
-        if (sound) {
-            CO_TRY(const Buffer next, co_await segment.read(behind, kBatchHeaderBytes));
-            stated = Resumption{behind, offset_at(next)};
-        }
+        CO_TRY(const auto base, co_await sound_base(segment, behind, end, rules));
+        if (base) stated = Resumption{behind, *base};
     }
     // A damaged length may lead to a later batch by chance: then the one with the next offset lies before that.
     const std::optional<Offset> successor =
@@ -83,8 +81,8 @@ Task<Result<Resumption>> find_sound(Runtime& runtime,
             if (!check_head(bytes.span().subspan(i), rules)) continue;
             const Offset base = offset_at(bytes.slice(i, kBatchHeaderBytes));
             if (stated && base != successor) continue;
-            CO_TRY(const bool sound, co_await is_sound(segment, at + i, end, rules));
-            if (sound) co_return Resumption{at + i, base};
+            CO_TRY(const auto verified, co_await sound_base(segment, at + i, end, rules));
+            if (verified == base) co_return Resumption{at + i, base};
         }
         at += heads;
         co_await runtime.yield();

@@ -22,7 +22,8 @@ using namespace std::chrono_literals;
 constexpr size_t kFetchBytes = 300'000;
 
 struct Fetching : StoreBench {
-    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes) {
+    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes, uint64_t seed = 1)
+        : StoreBench(seed) {
         settings.read_ahead_bytes = read_ahead_bytes;
         bench.disk().faults.cache_miss = 0;
         start();
@@ -441,6 +442,25 @@ TEST(MappedRead, WhatAFailedWriteBackHasLostIsNeitherSentNorCalledCorrupt) {
     fetching.start();
     EXPECT_TRUE(fetching.values(*fetching.find("topic")) ==
                 std::vector(22, std::string(30'000, 'a')));
+}
+
+/// Two reads of the same bytes can differ while the search for the next intact batch runs.
+TEST(MappedRead, LostPagesThatLeaveTheCacheOneByOneAreNotCalledCorrupt) {
+    for (uint64_t seed = 1; seed <= 200; ++seed) {
+        Fetching fetching(0, seed);
+        sim::DiskFaults& faults = fetching.bench.disk().faults;
+        faults.only_under = kDirectory + "/topic-0/0";
+        faults.early_write_back_error = 1'000'000;
+        fetching.write(1);
+        fetching.write(1, 'a', 100);
+        fetching.write(22);
+        faults.early_write_back_error = 0;
+        faults.eviction = 100'000;
+        ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
+        (void)fetching.bench.run(
+            fetching.log->read_cold(Offset{0}, kFetchBytes, Offset{24}, true, ReadUse::internal));
+        EXPECT_EQ(fetching.damage_reports, 0) << seed;
+    }
 }
 
 /// The page that comes back from the disk has a whole batch with the right offset and checksum.
