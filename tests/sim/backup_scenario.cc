@@ -21,6 +21,7 @@
 #include "client/consumer.h"
 #include "client/offsets.h"
 #include "client/producer.h"
+#include "client/trash.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_topics.h"
 #include "protocol/incremental_alter_configs.h"
@@ -187,8 +188,9 @@ private:
         protocol::IncrementalAlterConfigsRequest request;
         request.resources.push_back({2, topic, {{"retention.ms", 0, "1"}}});
         CO_TRY(client::Connection * connection, co_await client.any(deadline()));
-        CO_TRY_STATUS(co_await connection->call(std::move(request), deadline()));
-        co_return Status();
+        CO_TRY(const auto response, co_await connection->call(std::move(request), deadline()));
+        co_return response.responses.at(0).error_code == 0 ? Status()
+                                                           : fail(ErrorCode::invalid_request);
     }
     /// An empty value gives the nodes their own again.
     Task<Status> set_interval(client::Client& client, std::string value) {
@@ -200,13 +202,21 @@ private:
         co_return response.responses.at(0).error_code == 0 ? Status()
                                                            : fail(ErrorCode::invalid_request);
     }
+    /// An attempt that has failed may have deleted the topic, so the next one needs its id.
     Task<Status> purge(client::Client& client, std::string topic) {
+        if (!purged_ids_.contains(topic)) {
+            CO_TRY(const client::Topic found, co_await client.topic(topic, false, deadline()));
+            purged_ids_[topic] = found.id;
+        }
+        const Uuid id = purged_ids_.at(topic);
         protocol::DeleteTopicsRequest request;
-        request.topics.emplace_back().name = topic;
+        request.topics.push_back({std::nullopt, id});
         CO_TRY(client::Connection * connection, co_await client.any(deadline()));
-        CO_TRY(const auto deleted, co_await connection->call(request, deadline()));
-        request = {.ottla_purge = {deleted.responses.at(0).topic_id}};
-        CO_TRY_STATUS(co_await connection->call(request, deadline()));
+        CO_TRY(const auto deleted, co_await connection->call(std::move(request), deadline()));
+        const ErrorCode code{deleted.responses.at(0).error_code};
+        if (code != ErrorCode::none && code != ErrorCode::unknown_topic_id)
+            co_return fail(code, deleted.responses.at(0).error_message.value_or(""));
+        CO_TRY_STATUS(co_await client::purge_topic(client, id, deadline()));
         saved_.erase(topic);
         co_return Status();
     }
@@ -491,6 +501,7 @@ private:
     /// Those that have had time to reach the backup.
     Contents saved_;
     Contents found_;
+    std::map<std::string, Uuid> purged_ids_;
     /// By value.
     std::map<std::string, Duration> written_at_;
     /// A script sets the size of the records.
