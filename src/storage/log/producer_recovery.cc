@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -86,9 +87,46 @@ std::string snapshot_path(const LogState& log, Offset offset) {
     return log.path_of(offset_file_name(offset, kSnapshotSuffix));
 }
 
+class TransactionStarts final : public BatchVisitor {
+public:
+    void visit(const BatchView& batch, uint64_t) override {
+        if (batch.is_transactional()) unseen.erase(batch.base_offset());
+    }
+    std::set<Offset> unseen;
+};
+
+/// Whether compaction may have removed the marker of a transaction that is open in `snapshot`, taken at `offset`.
+/// A crash can set cleaned_end back, so the batches are checked too: a marker outlasts the data of its transaction.
+Task<Result<bool>> may_lack_marker(const LogState& log,
+                                   LogReader& reader,
+                                   const ProducerState& snapshot,
+                                   Offset offset) {
+    const bool is_compacted = log.config().compacts || log.cleaned_end() >= Offset{0};
+    if (!is_compacted || !snapshot.first_open_transaction()) co_return false;
+    // The cleaner leaves the active segment alone. The snapshot at a local start has no substitute.
+    if (offset >= log.segments().active().base() || log.ends().has_remote_part()) co_return false;
+    if (offset < log.cleaned_end()) co_return true;
+    TransactionStarts starts;
+    for (const ProducerFacts& producer : snapshot.facts()) {
+        const Offset first = producer.transaction_start.value_or(kNoOffset);
+        if (first >= log.ends().start()) starts.unseen.insert(first);
+    }
+    while (!starts.unseen.empty()) {
+        const Offset first = *starts.unseen.begin();
+        CO_TRY_STATUS(co_await reader.visit_batches(first, first + 1, starts));
+        // Of a corrupt batch the snapshot knows more than a walk would.
+        if (starts.unseen.erase(first) != 0 && reader.damage().behind(first) <= first)
+            co_return true;
+    }
+    co_return false;
+}
+
 /// Of the newest snapshot at or below `at_most` that fits; where the batches that it does not know
 /// begin.
-Task<Offset> load_snapshot(LogState& log, ProducerState& fresh, Offset at_most) {
+Task<Result<Offset>> load_snapshot(LogState& log,
+                                   LogReader& reader,
+                                   ProducerState& fresh,
+                                   Offset at_most) {
     // A copy: the lane makes and removes snapshots meanwhile.
     const std::vector<Offset> known = log.snapshots().offsets();
     for (size_t i = known.size(); i-- > 0;) {
@@ -116,7 +154,10 @@ Task<Offset> load_snapshot(LogState& log, ProducerState& fresh, Offset at_most) 
             continue;
         }
         if (known[i] < log.ends().start()) fresh.clear();
-        co_return known[i];
+        // Without its marker, a transaction would stay open and hold back the last stable offset.
+        CO_TRY(const bool is_outdated, co_await may_lack_marker(log, reader, fresh, known[i]));
+        if (!is_outdated) co_return known[i];
+        fresh.clear();
     }
     co_return Offset{0};
 }
@@ -133,7 +174,7 @@ Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset uninde
     for (const auto& segment : log.segments()) {
         if (segment->indexes().lacks_transactions()) at_most = std::min(at_most, segment->base());
     }
-    const Offset covered = co_await load_snapshot(log, fresh, at_most);
+    CO_TRY(const Offset covered, co_await load_snapshot(log, reader, fresh, at_most));
     const Offset from = std::max(start, covered);
     Offset look_from = from;
     if (fresh.size() > 0) {

@@ -185,6 +185,57 @@ TEST(LogCleaner, OpenTransactionsAndTheirFollowersAreLeftAlone) {
     EXPECT_EQ(bench.swaps(log), 0U);
 }
 
+TEST(LogCleaner, AnOldSnapshotDoesNotReopenATransactionWhoseMarkerWasRemoved) {
+    CleanerBench bench;
+    bench.config.delete_retention_ms = 0;
+    bench.config.min_cleanable_dirty_millionths = 0;
+    bench.start();
+    Log& log = bench.create("t");
+    // No key repeats, so the segments stay too large to be merged and keep their snapshots.
+    const auto add_records = [&](int count) {
+        for (int i = 0; i < count; ++i) {
+            bench.put(log, fmt::format("key {}", log.log_end().value()), "value");
+        }
+        bench.replicate(log);
+    };
+    add_records(1);
+    BatchOptions options;
+    options.producer_id = ProducerId{5};
+    options.producer_epoch = ProducerEpoch{0};
+    options.base_sequence = 0;
+    options.transactional = true;
+    bench.put(log, "aborted", "value", options);
+    add_records(10);
+    const Offset while_open = log.instance().state().segments()[1]->base();
+    MarkerOptions marker;
+    marker.producer_id = options.producer_id;
+    marker.producer_epoch = options.producer_epoch;
+    marker.timestamp = bench.ports().runtime.wall_time();
+    const Buffer end = build_end_transaction_batch(marker, {false, 0});
+    AppendRequest request;
+    request.batch = end.span();
+    request.leader_epoch = bench.epoch;
+    ASSERT_TRUE(log.append(request));
+    options.base_sequence = 1;
+    options.transactional = false;
+    bench.put(log, "last of its producer", "value", options);
+    for (int round = 0; round < 6; ++round) {
+        add_records(20);
+        bench.wait();
+    }
+    const auto seen = bench.read(log);
+    ASSERT_EQ(seen.batches, seen.records) << "the marker is gone";
+    const std::string kept = offset_file_name(while_open, kSnapshotSuffix);
+    ASSERT_TRUE(bench.bench.disk().contents(log.path() + "/" + kept).has_value());
+    for (const std::string& name : bench.names(".snapshot")) {
+        if (name == kept) continue;
+        ASSERT_TRUE(bench.bench.disk().unlink(log.path() + "/" + name));
+    }
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(log.log_end() - 1)));
+    EXPECT_FALSE(log.first_open_transaction().has_value());
+    EXPECT_EQ(log.last_stable_offset(), log.log_end());
+}
+
 TEST(LogCleaner, SegmentsThatAreNotCheckpointedAreLeftAlone) {
     CleanerBench bench;
     bench.settings.checkpoint_interval = std::chrono::seconds(3600);
