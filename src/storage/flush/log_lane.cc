@@ -71,7 +71,7 @@ Task<Status> LogLane::perform(FileEffect& effect) {
             log_.snapshots().add(effect.offset);
             co_return co_await folder_.write_snapshot(effect.offset, effect.bytes);
         }
-        case FileEffect::Kind::remove_head: co_return co_await remove_head(effect.offset);
+        case FileEffect::Kind::remove_head: co_return co_await remove_head(effect);
     }
     co_return Status();
 }
@@ -99,20 +99,25 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     co_return Status();
 }
 
-Task<Status> LogLane::remove_head(Offset start) {
+/// `effect.segment` has left the log but may still have files. It is kept for the retry after a full disk.
+Task<Status> LogLane::remove_head(FileEffect& effect) {
     const SegmentList& segments = log_.segments();
     // Not the log's start: a later entry may have moved that, which no disk holds yet.
-    while (segments.size() > 1 && segments[1]->base() <= start) {
-        const TailBatch* const unwritten = log_.flush().next();
-        const bool unflushed =
-            unwritten != nullptr && unwritten->segment_base == segments.front()->base();
-        if (unflushed) break;  // The next one that moves the start takes it along.
-        const std::shared_ptr<Segment> gone = log_.take_first_segment();
+    while (effect.segment || (segments.size() > 1 && segments[1]->base() <= effect.offset)) {
+        if (!effect.segment) {
+            const TailBatch* const unwritten = log_.flush().next();
+            const bool unflushed =
+                unwritten != nullptr && unwritten->segment_base == segments.front()->base();
+            if (unflushed) break;  // The next one that moves the start takes it along.
+            effect.segment = log_.take_first_segment();
+        }
+        Segment& gone = *effect.segment;
         folder_.names_changed();
-        CO_TRY_STATUS(co_await gone->remove_files());
-        const std::string name = offset_file_name(gone->base(), kSnapshotSuffix);
-        log_.snapshots().forget(gone->base());
+        CO_TRY_STATUS(co_await gone.remove_files());
+        const std::string name = offset_file_name(gone.base(), kSnapshotSuffix);
+        log_.snapshots().forget(gone.base());
         CO_TRY_STATUS(co_await remove_file(log_.directory().files(), log_.path_of(name)));
+        effect.segment.reset();
     }
     co_return Status();
 }

@@ -53,7 +53,7 @@ private:
     Task<Status> perform(FileEffect& effect);
     void put_back(FileEffect effect);
     Task<Status> truncate_files(FileEffect& effect);
-    Task<Status> remove_head(Offset start);
+    Task<Status> remove_head(FileEffect& effect);
     /// Index files of segments that are closed and wholly written.
     Task<Status> finish_segments();
 

@@ -278,6 +278,28 @@ TEST_F(DiskFull, AJournalThatMeetsAFullDiskAcknowledgesNothingAndGoesOnWhenThere
     expect_everything();
 }
 
+TEST_F(DiskFull, ASegmentWhoseDeletionFindsNoSpaceIsDeletedLater) {
+    start(kMost);
+    Log& log = bench.create("t");
+    EXPECT_TRUE(append(log, "first"));
+    ASSERT_TRUE(log.roll());
+    EXPECT_TRUE(append(log, "second"));
+    bench.wait_until_durable(log);
+    bench.run_for(std::chrono::seconds(1));
+    const std::string first = log.path() + "/" + offset_file_name(Offset{0}, kLogSuffix);
+    ASSERT_TRUE(bench.bench.disk().contents(first).has_value());
+    sim::PlannedFailure failure;
+    failure.of_file = false;
+    failure.name_kind = FileSystemOp::Kind::unlink;
+    failure.path = first;
+    failure.error = ErrorCode::no_space;
+    bench.bench.disk().plan(failure);
+    ASSERT_TRUE(log.delete_before(Offset{1}));
+    bench.run_for(std::chrono::seconds(3));
+    EXPECT_FALSE(log.is_offline());
+    EXPECT_FALSE(bench.bench.disk().contents(first).has_value());
+}
+
 TEST_F(DiskFull, ASyncThatFailsForWantOfSpaceIsFinal) {
     start(kMost);
     Log& log = bench.create("t");
