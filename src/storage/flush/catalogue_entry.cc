@@ -30,6 +30,8 @@ CatalogueEntry catalogue_entry(const LogState& log) {
     entry.epochs_known = true;
     // While segments change places the files are neither as they were nor as they will be.
     if (log.is_swapping()) return entry;
+    // Until a truncation has read the remaining batches, the producers and the last segment's largest timestamp are wrong.
+    if (log.snapshots().is_state_outdated()) return entry;
     entry.end = log.ends().end();
     size_t inlined = 0;
     for (const auto& segment : log.segments()) {
@@ -41,9 +43,7 @@ CatalogueEntry catalogue_entry(const LogState& log) {
     }
     entry.epochs_changed = log.epochs().is_file_due();
     entry.snapshots = log.snapshots().possible(log.effects().snapshots(), log.ends().end());
-    // While they are rebuilt after a truncation they say too much.
-    if (!log.snapshots().is_state_outdated() &&
-        log.producers().size() <= log.directory().settings().catalogue_max_producers) {
+    if (log.producers().size() <= log.directory().settings().catalogue_max_producers) {
         entry.producers = log.producers().image();
     }
     entry.whole = inlined <= kMaxInlinedBytes;

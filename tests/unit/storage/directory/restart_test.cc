@@ -8,7 +8,9 @@
 #include <map>
 #include <set>
 
+#include "storage/flush/catalogue_entry.h"
 #include "storage/log/log_instance.h"
+#include "storage/log/log_search.h"
 #include "storage/segment/file_names.h"
 #include "tests/unit/storage/restart_bench.h"
 
@@ -156,6 +158,21 @@ TEST(Restart, ATruncationBehindThePictureLeadsToTheFiles) {
         bench.start();
         ASSERT_EQ(bench.values(*bench.find("t")), (Values{"one", "another two"})) << events;
     }
+}
+
+/// The largest timestamp is unknown then. A start that trusted it would skip the segment in lookups by time.
+TEST(Restart, ACatalogueHasNoPictureOfALogInTheMiddleOfATruncation) {
+    StoreBench bench;
+    bench.start();
+    Log& log = bench.create("t");
+    append_durably(bench, log, {"one", "two", "three"});
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
+    LogState& state = log.instance().state();
+    EXPECT_TRUE(catalogue_entry(state).whole);
+    const auto place = bench.bench.run(locate(log.instance(), Offset{1}));
+    ASSERT_TRUE(place);
+    state.cut(*place);
+    EXPECT_FALSE(catalogue_entry(state).whole);
 }
 
 TEST(Restart, ADamagedCatalogueLeadsToTheFiles) {
