@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -87,16 +86,20 @@ std::string snapshot_path(const LogState& log, Offset offset) {
     return log.path_of(offset_file_name(offset, kSnapshotSuffix));
 }
 
-class TransactionStarts final : public BatchVisitor {
+/// Looks for what compaction leaves of a batch that it removes: a gap, or an empty batch.
+class RemovalFinder final : public BatchVisitor {
 public:
+    explicit RemovalFinder(Offset from) : next(from) {}
     void visit(const BatchView& batch, uint64_t) override {
-        if (batch.is_transactional()) unseen.erase(batch.base_offset());
+        has_found = has_found || batch.base_offset() > next || batch.record_count() == 0;
+        next = batch.offset_end();
     }
-    std::set<Offset> unseen;
+    Offset next;
+    bool has_found = false;
 };
 
 /// Whether compaction may have removed the marker of a transaction that is open in `snapshot`, taken at `offset`.
-/// A crash can set cleaned_end back, so the batches are checked too: a marker outlasts the data of its transaction.
+/// A crash can set cleaned_end back, so the batches are checked too.
 Task<Result<bool>> may_lack_marker(const LogState& log,
                                    LogReader& reader,
                                    const ProducerState& snapshot,
@@ -106,19 +109,16 @@ Task<Result<bool>> may_lack_marker(const LogState& log,
     // The cleaner leaves the active segment alone. The snapshot at a local start has no substitute.
     if (offset >= log.segments().active().base() || log.ends().has_remote_part()) co_return false;
     if (offset < log.cleaned_end()) co_return true;
-    TransactionStarts starts;
-    for (const ProducerFacts& producer : snapshot.facts()) {
-        const Offset first = producer.transaction_start.value_or(kNoOffset);
-        if (first >= log.ends().start()) starts.unseen.insert(first);
+    RemovalFinder finder(offset);
+    while (!finder.has_found && finder.next < log.segments().active().base()) {
+        const Offset from = finder.next;
+        CO_TRY_STATUS(co_await reader.visit_batches(from, from + 1, finder));
+        // Corrupt batches are skipped: they are no sign of compaction.
+        if (finder.next <= from) finder.next = reader.damage().behind(from);
+        if (finder.next <= from) co_return true;
+        co_await log.directory().runtime().yield();
     }
-    while (!starts.unseen.empty()) {
-        const Offset first = *starts.unseen.begin();
-        CO_TRY_STATUS(co_await reader.visit_batches(first, first + 1, starts));
-        // Of a corrupt batch the snapshot knows more than a walk would.
-        if (starts.unseen.erase(first) != 0 && reader.damage().behind(first) <= first)
-            co_return true;
-    }
-    co_return false;
+    co_return finder.has_found;
 }
 
 /// Of the newest snapshot at or below `at_most` that fits; where the batches that it does not know
