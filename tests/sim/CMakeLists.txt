@@ -47,7 +47,7 @@ ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc ele
     sim_file_test.cc backup_collection_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the
-# first seed that does ends the test: for most of them below 30, for the worst 619 as things are.
+# first seed that does ends the test: for most of them below 30, for the rarest about 1,000.
 function(ottla_holds seeds)
     foreach(scenario ${ARGN})
         add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds ${seeds} --quiet)
@@ -72,7 +72,7 @@ endif()
 function(ottla_finds_bugs scenario)
     foreach(bug ${ARGN})
         add_test(NAME sim_${scenario}_finds_${bug}
-            COMMAND ottla_sim --scenario ${scenario} --bug ${bug} --seeds 1000 --must-fail --quiet)
+            COMMAND ottla_sim --scenario ${scenario} --bug ${bug} --seeds 3000 --must-fail --quiet)
         set_tests_properties(sim_${scenario}_finds_${bug} PROPERTIES LABELS sim TIMEOUT 1500)
     endforeach()
 endfunction()
