@@ -12,6 +12,28 @@
 
 namespace ottla::storage {
 
+namespace {
+
+/// Runs `change` on the log's current instance, while holding that instance's shape.
+Task<Status> reshape(const std::unique_ptr<LogInstance>& current,
+                     Task<Status> (*change)(LogInstance&, Offset),
+                     Offset offset) {
+    for (;;) {
+        LogInstance& log = *current;
+        CO_TRY_STATUS(log.state().usable());
+        const Gate::Pass pass = log.users().enter();
+        CO_TRY_STATUS(co_await log.shape().take(1));
+        Status done;
+        // Its copy in another directory may have taken its place meanwhile.
+        const bool moved = current.get() != &log;
+        if (!moved) done = co_await change(log, offset);
+        log.shape().give_back(1);
+        if (!moved) co_return done;
+    }
+}
+
+}  // namespace
+
 Log::Log(std::unique_ptr<LogInstance> instance) : instance_(std::move(instance)) {
     instance_->set_owner(*this);
 }
@@ -98,20 +120,7 @@ Task<Status> Log::sync_start() {
     }
 }
 
-Task<Status> Log::truncate_to(Offset offset) {
-    for (;;) {
-        LogInstance& log = *instance_;
-        CO_TRY_STATUS(log.state().usable());
-        const Gate::Pass pass = log.users().enter();
-        CO_TRY_STATUS(co_await log.shape().take(1));
-        Status done;
-        // Its copy in another directory may have taken its place meanwhile.
-        const bool moved = instance_.get() != &log;
-        if (!moved) done = co_await truncate_log(log, offset);
-        log.shape().give_back(1);
-        if (!moved) co_return done;
-    }
-}
+Task<Status> Log::truncate_to(Offset offset) { return reshape(instance_, truncate_log, offset); }
 
 Offset Log::noted_high_watermark() const { return instance_->state().ends().high_watermark(); }
 
@@ -141,19 +150,10 @@ Task<Status> Log::restart_at(Offset offset) {
                                    path(), log_end().value(), offset.value()));
     }
     const Gate::Pass inside = instance_->users().enter();
-    Status emptied;
-    Offset start{0};
-    do {  // Retention may move the start meanwhile.
-        start = local_log_start();
-        emptied = co_await truncate_to(start);
-    } while (!emptied && local_log_start() != start);
-    CO_TRY_STATUS(emptied);
-    if (offset > log_end()) {
-        instance_->state().leap_to(offset);
-        // First the end is there for certain, then the start follows it: they never pass each other.
-        CO_TRY_STATUS(co_await instance_->directory().journal().wait_durable(
-            instance_->state().marked_group()));
-    }
+    CO_TRY_STATUS(co_await reshape(instance_, leap_log, offset));
+    // First the end is there for certain, then the start follows it: they never pass each other.
+    CO_TRY_STATUS(
+        co_await instance_->directory().journal().wait_durable(instance_->state().marked_group()));
     CO_TRY_STATUS(delete_before(offset));
     // What the leader has deleted was committed.
     note_high_watermark(offset);

@@ -113,9 +113,9 @@ public:
     /// file effects follow in the lane; returns when the producer state has been rebuilt. No append
     /// meanwhile.
     Task<Status> truncate_to(Offset offset);
-    /// The leader has nothing below `offset` any more, and this log ends before that: everything goes, and
-    /// the log begins anew there (Kafka's truncateFullyAndStartAt). Returns when a crash leaves it so; one
-    /// before that leaves the old log, or none of its records. offset_out_of_range below log_end.
+    /// The leader has nothing below `offset` any more: all records and producers go, and the log begins
+    /// anew there (Kafka's truncateFullyAndStartAt). Returns when a crash leaves it so; an earlier crash
+    /// leaves the old log or the new one. offset_out_of_range below log_end.
     Task<Status> restart_at(Offset offset);
     /// Starts a new segment at log_end; nothing if the active one is empty.
     Status roll();

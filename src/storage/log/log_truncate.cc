@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "storage/log/log_search.h"
 #include "storage/log/producer_recovery.h"
@@ -42,6 +43,36 @@ Task<Status> find_largest_time(const LogState& log, LogReader& reader) {
     co_return Status();
 }
 
+struct CutPoint {
+    BatchPlace place;
+    /// A cut changes the indexes of its segment.
+    IndexPin indexes;
+};
+
+/// Where a truncation to `offset` ends the log. The result is valid until the caller suspends.
+Task<Result<CutPoint>> find_cut(LogInstance& instance, Offset offset) {
+    const LogState& log = instance.state();
+    auto located = co_await locate(instance, offset);
+    // Retention may have taken what was about to be read.
+    if (!located && offset < log.ends().start())
+        co_return std::unexpected(passed_by_start(log, offset));
+    if (!located) co_return std::unexpected(located.error());
+    BatchPlace place = *located;
+    if (place.base > offset) {
+        // The cleaner left nothing up to there: the log ends where it was told to, in the segment
+        // that holds that offset.
+        place.base = offset;
+        const std::shared_ptr<Segment>& floor = log.segments()[log.segments().index_of(offset)];
+        if (place.segment != floor) place = {floor, floor->size(), offset};
+    }
+    CO_TRY(IndexPin pin, co_await instance.indexes().ensure(place.segment));
+    CO_TRY_STATUS(log.usable());
+    // Its start may have moved meanwhile: refused then, as if it had done so before.
+    const bool passed = offset < log.ends().start() || !log.segments().holds(*place.segment);
+    if (passed) co_return std::unexpected(passed_by_start(log, offset));
+    co_return CutPoint{.place = std::move(place), .indexes = std::move(pin)};
+}
+
 }  // namespace
 
 Task<Status> truncate_log(LogInstance& instance, Offset offset) {
@@ -57,24 +88,8 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
                         "{}",
                         log.identity().path, offset.value(), log.ends().start().value()));
     }
-    auto located = co_await locate(instance, offset);
-    // Retention may have taken what was about to be read.
-    if (!located && offset < log.ends().start())
-        co_return std::unexpected(passed_by_start(log, offset));
-    if (!located) co_return std::unexpected(located.error());
-    BatchPlace place = *located;
-    if (place.base > offset) {
-        // The cleaner left nothing up to there: the log ends where it was told to, in the segment
-        // that holds that offset.
-        place.base = offset;
-        const std::shared_ptr<Segment>& floor = log.segments()[log.segments().index_of(offset)];
-        if (place.segment != floor) place = {floor, floor->size(), offset};
-    }
-    CO_TRY([[maybe_unused]] const IndexPin pin, co_await instance.indexes().ensure(place.segment));
-    CO_TRY_STATUS(log.usable());
-    // Its start may have moved meanwhile: refused then, as if it had done so before.
-    const bool passed = offset < log.ends().start() || !log.segments().holds(*place.segment);
-    if (passed) co_return std::unexpected(passed_by_start(log, offset));
+    CO_TRY(const CutPoint cut, co_await find_cut(instance, offset));
+    const BatchPlace& place = cut.place;
     log.cut(place);
     const bool late_flush =
         log.directory().settings().faults.planted("late-flush-undoes-truncation");
@@ -100,6 +115,23 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
                                    rebuilt.error().code == ErrorCode::kafka_storage_error);
     if (disk) log.directory().fail_with(rebuilt.error());
     co_return rebuilt;
+}
+
+Task<Status> leap_log(LogInstance& instance, Offset offset) {
+    CHECK(instance.shape().free() == 0, "one truncation or swap at a time");
+    LogState& log = instance.state();
+    CO_TRY_STATUS(log.usable());
+    log.begin_epoch(kNoLeaderEpoch);
+    while (log.ends().start() < log.ends().end()) {
+        const Offset start = log.ends().start();
+        const Result<CutPoint> cut = co_await find_cut(instance, start);
+        if (!cut && log.ends().start() != start) continue;  // Retention has moved the start.
+        if (!cut) co_return std::unexpected(cut.error());
+        log.leap_to(offset, &cut->place);
+        co_return Status();
+    }
+    if (offset > log.ends().end()) log.leap_to(offset, nullptr);
+    co_return Status();
 }
 
 }  // namespace ottla::storage

@@ -16,7 +16,7 @@ namespace ottla::storage {
 namespace {
 
 /// Enough for the entries of a leap.
-constexpr size_t kBytesOfBothEntries = 4096;
+constexpr size_t kBytesOfLeap = 4096;
 
 bool is_internal_log(const TopicPartition& name) {
     return find_system_topic(name.topic) != nullptr;
@@ -374,12 +374,16 @@ void LogState::drop_backlog() {
     }
 }
 
-/// One journal group has both the end and the start. A crash that kept only the end would bring back
-/// open transactions whose markers this log never gets.
-void LogState::leap_to(Offset offset) {
+/// One journal group has the truncation, the end and the start. A crash that kept only the truncation could leave an
+/// ISR member that ends below committed offsets. One that lost the start would bring back open transactions whose
+/// markers this log never gets.
+void LogState::leap_to(Offset offset, const BatchPlace* first) {
+    journal_.declare(kBytesOfLeap);
+    if (first != nullptr) cut(*first);
+    CHECK(log_.ends.start() == log_.ends.end(), "only an empty log leaps");
     CHECK(offset > log_.ends.end(), "a log leaps forward");
     log_.producers.clear();
-    journal_.declare(kBytesOfBothEntries);
+    snapshots_.state_rebuilt();
     roll_to(offset);
     directory_.journal().effect_done(add_entry(EntryKind::log_start, offset));
 }
@@ -391,7 +395,7 @@ void LogState::leap_behind_remote(Offset log_start,
     CHECK(offset > log_.ends.end() && offset >= log_start, "a log leaps forward");
     log_.epochs.replace(std::move(epochs));
     replace_producers(std::move(producers));
-    journal_.declare(kBytesOfBothEntries);
+    journal_.declare(kBytesOfLeap);
     add_segment(offset);
     journal_roll(offset);
     snapshots_.insert(offset);

@@ -108,8 +108,8 @@ public:
     void note_high_watermark(Offset high_watermark);
     /// Starts a new segment at `offset`, which becomes the log end.
     void roll_to(Offset offset);
-    /// Of an emptied log: it continues at `offset`, without any producers.
-    void leap_to(Offset offset);
+    /// The log continues at `offset`, without any producers. `first` is its first batch, or null if it is empty.
+    void leap_to(Offset offset, const BatchPlace* first);
     /// The log continues at `offset` with this state, which is in its files already. Once that is durable, the caller
     /// moves both starts (log/local_start.h).
     void leap_behind_remote(Offset log_start,

@@ -16,6 +16,7 @@ struct Story {
     size_t acknowledged = 0;   ///< of them
     Values before_truncation;  ///< what the log held when a truncation began
     size_t acknowledged_before = 0;
+    Offset min_end{0};  ///< A restart may hit an ISR member, whose end must never go back.
     bool deleting = false;
     bool deleted = false;
     bool done = false;
@@ -57,6 +58,7 @@ public:
     Task<> restart(Log& log, int64_t at) {
         story_.before_truncation = std::exchange(story_.appended, {});
         story_.acknowledged_before = std::exchange(story_.acknowledged, 0);
+        story_.min_end = log.durable_end();
         const Status done = co_await log.restart_at(Offset{at});
         CHECK(done.has_value(), "a leader begins behind the log's end");
         // From here on nothing of it may come back.
@@ -128,6 +130,7 @@ Task<> restart_story(StoreBench& bench, Story& story) {
     co_await script.restart(log, 100);
     co_await script.append(log, 3);
     co_await script.wait(log);
+    static_cast<void>(co_await bench.ports().runtime.sleep_for(std::chrono::milliseconds(30)));
     co_await script.restart(log, 103);
     co_await script.append(log, 1);
     co_await script.wait(log);
@@ -163,6 +166,7 @@ void expect_recovered(StoreBench& bench, const Story& story, const std::string& 
         EXPECT_TRUE(story.deleting || story.acknowledged == 0) << where;
         return;
     }
+    EXPECT_GE(log->log_end(), story.min_end) << where;
     const Values found = bench.values(*log);
     const Values acknowledged(story.appended.begin(),
                               story.appended.begin() + static_cast<ptrdiff_t>(story.acknowledged));
