@@ -60,6 +60,14 @@ bool may_lose_committed(replication::Partition& partition,
            is_across_recovery(log.epoch_at(common_end), partition.leadership().epoch);
 }
 
+/// A leader has no epochs below its log start, so it cannot report a divergence there. Records that an earlier leader
+/// wrote above the high watermark may never have been committed, and deleting them would keep their producer state.
+bool may_diverge_unnoticed(const replication::Partition& partition, Offset leaders_start) {
+    const replication::FollowerPosition own = partition.position();
+    return leaders_start >= own.from && partition.high_watermark() < own.from &&
+           own.last_epoch != own.current_epoch;
+}
+
 /// Whether the leader has the next records only in the remote store, in which case the log is restarted behind them.
 bool skips_remote_part(replication::Partition* partition,
                        const FetchResponse::PartitionData& data) {
@@ -152,6 +160,13 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
             return rest(key, longest);
     }
     const LeaderEpoch epoch = asked->current_epoch;
+    if (may_diverge_unnoticed(*partition, Offset{data.log_start_offset})) {
+        session_.rests(key);
+        const Buffer records = data.records ? data.records->flatten() : Buffer();
+        const Offset end = partition->log().log_end();
+        runtime_.spawn(begin_anew({{key, epoch, end, records, purges_of(data)}}));
+        return;
+    }
     if (data.records && !data.records->empty()) {
         if (!take_records(key, *partition, data)) return;
     } else {

@@ -308,14 +308,15 @@ protected:
     int16_t produce(RawClient& to,
                     const std::string& value,
                     int32_t timeout_ms = 10'000,
-                    int32_t partition = 0) {
+                    int32_t partition = 0,
+                    const BatchOptions& options = {}) {
         protocol::ProduceRequest request;
         request.acks = -1;
         request.timeout_ms = timeout_ms;
         auto& data = request.topic_data.emplace_back();
         data.topic_id = kReplicatedTopic;
         Codecs codecs;
-        BatchBuilder builder(codecs, {});
+        BatchBuilder builder(codecs, options);
         builder.append(WallTime{1000}, std::nullopt, as_bytes(value));
         data.partition_data.push_back({partition, *builder.finish()});
         return ask(to, 13, std::move(request)).responses.at(0).partition_responses.at(0).error_code;

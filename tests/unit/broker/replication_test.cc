@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three brokers replicate over the network: fetchers, sessions, ISR changes, acks=all.
+#include "storage/segment/producer_state.h"
 #include "tests/unit/broker/replica_cluster.h"
 
 namespace ottla::test {
@@ -193,6 +194,94 @@ TEST_F(Replication, AFollowerWhoseEndTheLeaderHasDeletedBeginsAnewAndJoins) {
     EXPECT_EQ(isr(), kAll);
     ASSERT_EQ(produce(*raw, "c"), 0);
     EXPECT_EQ(values(3), Values{"c"});
+}
+
+/// The new leader's log starts where the former leader's uncommitted records end, so it cannot report the divergence.
+class DeposedLeaderBelowTheStart : public Replication {
+protected:
+    /// Broker 1 writes `lost` batches of a producer that nobody commits. Broker 2 writes one other record, and deletes it.
+    void diverge(int32_t lost) {
+        start_all();
+        create_topic();
+        run_for(100ms);
+        auto raw = client(1);
+        ASSERT_EQ(produce(*raw, "a"), 0);
+        process(2).kill();
+        process(3).kill();
+        for (int32_t sequence = 0; sequence < lost; ++sequence) {
+            ASSERT_EQ(produce(*raw, "lost", 100, 0, batch_of(sequence)),
+                      wire_code(ErrorCode::request_timed_out));
+        }
+        process(1).kill();
+        start(2);
+        start(3);
+        elect(2, {2, 3});
+        run_for(100ms);
+        auto other = client(2);
+        ASSERT_EQ(produce(*other, "b"), 0);
+        protocol::DeleteRecordsRequest request;
+        request.timeout_ms = 100;
+        request.topics.push_back({"t", {{0, -1}}});
+        (void)ask(*other, 2, request);
+        ASSERT_EQ(partition(2).log().log_start(), Offset{2});
+    }
+    /// The producer's retry of its lost batch must be stored, and not be taken for a duplicate.
+    void expect_retry_is_stored(Values before) {
+        run_for(3s);
+        ASSERT_EQ(isr().size(), 3U);
+        EXPECT_FALSE(partition(1).log().producers().find(kProducer));
+        process(1).kill();
+        start(1);
+        elect(1, {1, 2, 3});
+        run_for(100ms);
+        auto raw = client(1);
+        EXPECT_EQ(produce(*raw, "retry", 10'000, 0, batch_of(0)), 0);
+        before.emplace_back("retry");
+        for (const int32_t id : {1, 2, 3}) EXPECT_EQ(values(id), before) << id;
+    }
+
+private:
+    static constexpr ProducerId kProducer{7};
+    static BatchOptions batch_of(int32_t sequence) {
+        BatchOptions options;
+        options.producer_id = kProducer;
+        options.producer_epoch = ProducerEpoch{0};
+        options.base_sequence = sequence;
+        return options;
+    }
+};
+
+TEST_F(DeposedLeaderBelowTheStart, ForgetsTheProducersOfItsUncommittedRecords) {
+    diverge(1);
+    start(1);
+    expect_retry_is_stored({});
+}
+
+TEST_F(DeposedLeaderBelowTheStart, ForgetsThemAfterATruncationToThatStart) {
+    diverge(3);
+    auto raw = client(2);
+    ASSERT_EQ(produce(*raw, "c"), 0);
+    start(1);
+    expect_retry_is_stored({"c"});
+}
+
+TEST_F(Replication, AFollowerKeepsTheProducersOfRecordsThatTheirOwnLeaderDeletes) {
+    start_all();
+    create_topic();
+    run_for(100ms);
+    auto raw = client(1);
+    BatchOptions options;
+    options.producer_id = ProducerId{7};
+    options.producer_epoch = ProducerEpoch{0};
+    options.base_sequence = 0;
+    ASSERT_EQ(produce(*raw, "a", 10'000, 0, options), 0);
+    ASSERT_EQ(partition(2).high_watermark(), Offset{0});
+    protocol::DeleteRecordsRequest request;
+    request.timeout_ms = 5000;
+    request.topics.push_back({"t", {{0, -1}}});
+    ASSERT_EQ(ask(*raw, 2, request).topics.at(0).partitions.at(0).error_code, 0);
+    EXPECT_EQ(partition(2).log().log_start(), Offset{1});
+    EXPECT_TRUE(partition(2).log().producers().find(options.producer_id));
 }
 
 /// Simulation seed quorum 3600001426: it was never asked for again.
