@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <string>
 
@@ -36,8 +37,8 @@ struct Writes {
     /// An election and several slow commits.
     Duration timeout = 15s;
     uint64_t count = 0;
-    /// Of the writes that began after `timed_from`.
-    Duration longest{};
+    /// For each partition, of the writes that began after `timed_from`.
+    std::map<int32_t, Duration> longest;
     Duration timed_from{};
 };
 
@@ -69,8 +70,9 @@ private:
                                                 partition, name_of(stored.error().code)));
             }
             ++writes_.count;
+            Duration& longest = writes_.longest[partition];
             if (began >= writes_.timed_from)
-                writes_.longest = std::max(writes_.longest, world_.world.now() - began);
+                longest = std::max(longest, world_.world.now() - began);
             (void)co_await runtime_.sleep_for(writes_.pause);
         }
     }
@@ -262,13 +264,11 @@ private:
         const metadata::SlowDisks slow(image());
         if (slow.all().size() != 1 || !slow.has_any_of(id))
             return fail("a slow disk is not marked, or another is");
-        bool is_needed = false;
         const auto is_right = [&](const metadata::Partition& partition) {
             if (!slow.has_replica(partition, id)) return partition.isr.size() == 3;
             std::vector<BrokerId> others = partition.replicas;
             std::erase(others, id);
             const bool stays = !is_within_limits(partition, others);
-            is_needed = is_needed || stays;
             return partition.leader != id && partition.in_isr(id) == stays;
         };
         if (!all_partitions(is_right))
@@ -276,10 +276,14 @@ private:
         if (!is_second && cluster_.quorum_leader == id)
             fail("the active controller stays on a slow disk");
         writes_.timed_from = cluster_.world.now();
-        writes_.longest = {};
+        writes_.longest.clear();
         wait(10s);
-        if (!is_needed && writes_.longest > kMaxFastWriteTime)
-            fail(fmt::format("a write took {} ms beside a slow disk", writes_.longest / 1ms));
+        for (const auto& [index, longest] : writes_.longest) {
+            const auto& partition = *image().partition(kWrittenTopic, PartitionIndex{index});
+            const bool needs_slow_disk = slow.has_replica(partition, id) && partition.in_isr(id);
+            if (!needs_slow_disk && longest > kMaxFastWriteTime)
+                fail(fmt::format("a write took {} ms beside a slow disk", longest / 1ms));
+        }
     }
 
     void two_slow_down() {

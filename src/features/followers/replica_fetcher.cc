@@ -163,7 +163,7 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
     }
     session_.rests(key);
     if (partition == nullptr || partition->log().is_offline()) return;
-    (replicas_.is_out_for_slow_disk(*partition) ? slow_ : pending_).insert(key);
+    (replicas_.is_on_slow_disk(*partition) ? slow_ : pending_).insert(key);
 }
 
 Task<> ReplicaFetcher::run() {

@@ -151,7 +151,7 @@ private:
     /// Back in a moment.
     std::set<PartitionKey> pending_;
     Instant patience_;  ///< with those
-    /// They wait for a slow disk outside their ISR, so no other partition waits for them.
+    /// These wait for a slow disk, so no other partition waits for them.
     std::set<PartitionKey> slow_;
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;

@@ -188,8 +188,8 @@ Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication:
     co_return answer;
 }
 
-bool Replicas::is_out_for_slow_disk(const Partition& partition) const {
-    if (!active_ || active_->slow_disks.empty() || is_in_sync(partition, node_.id)) return false;
+bool Replicas::is_on_slow_disk(const Partition& partition) const {
+    if (!active_ || active_->slow_disks.empty()) return false;
     const metadata::TopicPtr topic = metadata_.image().topic(partition.topic_id());
     const metadata::Partition* const state =
         topic ? topic->partition(partition.log_name().partition) : nullptr;

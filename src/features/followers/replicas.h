@@ -47,8 +47,8 @@ public:
         return open_directories_.contains(log_dir);
     }
     [[nodiscard]] const FetcherSettings& fetcher_settings() const { return fetcher_settings_; }
-    /// This replica is outside the ISR, and its disk is marked as slow.
-    [[nodiscard]] bool is_out_for_slow_disk(const replication::Partition& partition) const;
+    /// The disk of this replica is marked as slow.
+    [[nodiscard]] bool is_on_slow_disk(const replication::Partition& partition) const;
     [[nodiscard]] ReplicaRepairs& repairs() { return repairs_; }
     /// How long this replica of a throttled partition may not ask its leader for more; zero: it may.
     [[nodiscard]] Duration pause_of(const replication::Partition& partition);

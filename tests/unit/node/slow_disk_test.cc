@@ -79,6 +79,29 @@ TEST_F(SlowDisk, DoesNotWinAPreferredElectionWhileItIsNeeded) {
         wire_code(ErrorCode::preferred_leader_not_available));
 }
 
+TEST_F(SlowDisk, DoesNotDelayTheOtherDiskOfItsFollowerWhileItIsNeeded) {
+    ASSERT_TRUE(settings_.set("log.dirs", "/data,/second", Settings::Source::file));
+    boot_all();
+    create("t", {1, 2, kObserver}, {{"min.insync.replicas", "3"}});
+    create("healthy", {1, 2, kObserver});
+    keep_writing(3s);
+    disk(kObserver).faults.slow_under = "/data";
+    keep_writing(6s);
+    ASSERT_EQ(lines_with("is slow: its replicas leave"), 1);
+    ASSERT_EQ(partition().isr_nodes.size(), 3U);
+    for (int i = 0; i < 20; ++i) {
+        auto request = produce_request(9, "t", {}, 0, batch_of({"a"}));
+        request.acks = 1;
+        (void)ask_node(1, 9, request);
+        world_.run_for(i * 1ms);
+        const Duration began = world_.now();
+        ASSERT_EQ(write(1, "healthy", {"a"}), 0);
+        EXPECT_LT(world_.now() - began, 10ms) << i;
+        world_.run_for(1s);
+    }
+    EXPECT_EQ(state("healthy").isr_nodes.size(), 3U);
+}
+
 TEST_F(SlowDisk, StaysOutThroughAnElectionOfTheController) {
     start();
     const int32_t active = quorum().leader_id;
