@@ -110,9 +110,11 @@ bool CleanedTransactions::may_discard(const BatchView& marker) {
     if (end->committed) return committing_.erase(marker.producer_id()) == 0;
     const auto aborting = aborting_.find(marker.producer_id());
     if (aborting == aborting_.end()) return true;
-    const Open open = aborting->second;
+    Open open = aborting->second;
     aborting_.erase(aborting);
     if (!open.has_data) return true;
+    // The old index may be corrupt without a checksum to show it, and the new one has to be in order.
+    open.transaction.last = marker.last_offset();
     kept_.push_back(open.transaction);
     return false;
 }

@@ -406,6 +406,20 @@ TEST(BatchFilter, AbortedDataGoAtOnceAndTheirMarkerAfterItsTime) {
     EXPECT_EQ(log.text(), "0:a=1 3:b=1");
 }
 
+TEST(BatchFilter, TheNewTransactionIndexHasTheMarkersOffsetEvenIfTheOldOneIsCorrupt) {
+    Cleaning log;
+    log.add({{"a", "1"}}, log.producer(5, true));
+    log.mark(5, false);
+    log.add({{"b", "1"}}, log.producer(6, true));
+    log.mark(6, false);
+    const std::vector<AbortedTransaction> right{{ProducerId{5}, Offset{0}, Offset{1}, Offset{2}},
+                                                {ProducerId{6}, Offset{2}, Offset{3}, Offset{4}}};
+    std::vector<AbortedTransaction> corrupt = right;
+    corrupt[0].last = Offset{17};
+    log.clean(10'000, corrupt);
+    EXPECT_EQ(log.kept_aborted, right);
+}
+
 TEST(BatchFilter, ACommitMarkerGoesOnlyWhenNoRecordOfItsTransactionIsLeft) {
     Cleaning log;
     log.add({{"a", "1"}}, log.producer(5, true));
