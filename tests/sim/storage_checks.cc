@@ -197,6 +197,7 @@ Task<> LogDriver::read_as_consumer() {
     LogState readable = *found;
     readable.start = std::max(readable.start, tested_.model.now().start);
     if (!tested_.config.compacts && !tested_.model.now().reads_like(readable)) {
+        note_found(readable);
         failed(fmt::format("read {} where {} is", readable.describe(),
                            tested_.model.now().describe()));
         co_return;

@@ -93,9 +93,12 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     CO_TRY(const std::shared_ptr<File> file, co_await segment.file().open(true));
     CO_TRY(const FileStatus status, co_await files.status(segment.log_path()));
     // Bytes of batches that were appended since go there after this, in the same lane.
-    if (status.size > effect.position) {
-        CO_TRY_STATUS(co_await segment.file().truncate(effect.position, /*was_served=*/true));
-    }
+    if (status.size <= effect.position) co_return Status();
+    CO_TRY_STATUS(co_await segment.file().truncate(effect.position, /*was_served=*/true));
+    // If the write-back of those batches failed, a reader could get the truncated ones from the disk.
+    const auto synced = co_await file->sync();
+    // A failed sync is not retried, even if the disk was full.
+    if (!synced) co_return fail(ErrorCode::io_error, synced.error().detail);
     co_return Status();
 }
 

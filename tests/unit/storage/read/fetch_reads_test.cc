@@ -463,13 +463,12 @@ TEST(MappedRead, LostPagesThatLeaveTheCacheOneByOneAreNotCalledCorrupt) {
     }
 }
 
-/// The page that comes back from the disk has a whole batch with the right offset and checksum.
+/// The truncated batch has the right offset, checksum and epoch, so no check of a read would reject it.
 TEST(MappedRead, AFailedWriteBackDoesNotBringATruncatedBatchBack) {
     Fetching fetching;
     fetching.write(2, 'a', 500);
     ASSERT_TRUE(fetching.bench.run(fetching.store->checkpoint()));
     ASSERT_TRUE(fetching.bench.run(fetching.log->truncate_to(Offset{1})));
-    fetching.epoch = LeaderEpoch{fetching.epoch.value() + 1};
     sim::DiskFaults& faults = fetching.bench.disk().faults;
     faults.only_under = kDirectory + "/topic-0/0";
     faults.early_write_back_error = faults.eviction = 1'000'000;
@@ -480,7 +479,6 @@ TEST(MappedRead, AFailedWriteBackDoesNotBringATruncatedBatchBack) {
         fetching.log->read_cold(Offset{1}, kFetchBytes, Offset{2}, true, ReadUse::fetch_unread));
     ASSERT_FALSE(read);
     EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
-    EXPECT_TRUE(read.error().detail.contains("leader epoch")) << read.error().detail;
 }
 
 TEST(HotTail, StaysWithinItsBudgetAndIsFreedWhenWritesStop) {
