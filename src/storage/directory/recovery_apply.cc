@@ -279,8 +279,10 @@ Task<Status> Recovery::remove_behind(Instance& log) {
     const Offset cut = lowest_cut(log);
     CO_TRY(const auto entries, co_await files_.list(log.path));
     const Offset first = first_unindexed(log, entries);
-    const bool is_tiered =
-        log.tiered_start < log.log_start || (log.known && log.known->tiered_start);
+    // A restart of the log drops its remote part, and with it the producers of a snapshot at the new start.
+    const Offset known_start =
+        log.known ? log.known->tiered_start.value_or(log.known->log_start) : kNoOffset;
+    const bool is_tiered = std::max(log.tiered_start, known_start) < start_of(log);
     for (const DirectoryEntry& entry : entries) {
         if (entry.is_directory) continue;
         // Nothing else knows the producers of a remote part.

@@ -114,7 +114,7 @@ public:
     /// meanwhile.
     Task<Status> truncate_to(Offset offset);
     /// The leader has nothing below `offset` any more: all records and producers go, and the log begins
-    /// anew there (Kafka's truncateFullyAndStartAt). Returns when a crash leaves it so; an earlier crash
+    /// anew there (Kafka's truncateFullyAndStartAt). The call returns once that is durable; an earlier crash
     /// leaves the old log or the new one. offset_out_of_range below log_end.
     Task<Status> restart_at(Offset offset);
     /// Starts a new segment at log_end; nothing if the active one is empty.

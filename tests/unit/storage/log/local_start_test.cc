@@ -130,6 +130,24 @@ TEST(LocalStart, APowerCutDuringARestartLeavesTheOldLogOrTheNewOne) {
     EXPECT_EQ(ends, (std::set{Offset{12}, Offset{100}}));
 }
 
+/// The clean stop leaves a snapshot at the log end, where the log then restarts without its remote part.
+TEST(LocalStart, APowerCutDuringARestartAtTheLogEndBringsNoProducerBack) {
+    std::set<Offset> starts;
+    for (uint64_t events = 0; events < 200; events += 2) {
+        SCOPED_TRACE(events);
+        TieredBench test(events + 1);
+        ASSERT_TRUE(test.bench.run(delete_local_before(*test.find(), Offset{9})));
+        test.stop_without_first_segment();
+        test.start();
+        test.interrupt(test.find()->restart_at(Offset{12}), events);
+        const Log& log = *test.find();
+        starts.insert(log.log_start());
+        ASSERT_EQ(log.log_end(), Offset{12});
+        ASSERT_EQ(log.first_open_transaction().has_value(), log.log_start() == Offset{0});
+    }
+    EXPECT_EQ(starts, (std::set{Offset{0}, Offset{12}}));
+}
+
 TEST(LocalStart, AMovedLogIndexesTheAbortOfARemoteTransaction) {
     TieredBench test;
     MarkerOptions options;
