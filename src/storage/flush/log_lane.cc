@@ -95,7 +95,7 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     // Bytes of batches that were appended since go there after this, in the same lane.
     if (status.size <= effect.position) co_return Status();
     CO_TRY_STATUS(co_await segment.file().truncate(effect.position, /*was_served=*/true));
-    // If the write-back of those batches failed, a reader could get the truncated ones from the disk.
+    // If the write-back of later batches fails, a reader must not get the truncated ones from the disk.
     const auto synced = co_await file->sync();
     // A failed sync is not retried, even if the disk was full.
     if (!synced) co_return fail(ErrorCode::io_error, synced.error().detail);

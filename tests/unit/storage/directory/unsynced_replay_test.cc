@@ -44,6 +44,31 @@ TEST(UnsyncedReplay, ALostWriteBackIsNotReportedAndTheNextStartHasAllRecords) {
     }
 }
 
+/// The first read verifies the bytes in the cache, and the second one would get them from the disk.
+TEST(UnsyncedReplay, IsNotSentUnverified) {
+    DamageBench bench;
+    bench.config.segment_bytes = 1'000'000;
+    bench.settings.flush_delay = std::chrono::seconds(10);
+    bench.start();
+    append_durably(bench, bench.create("t"), Values(12, std::string(30'000, 'a')));
+    bench.power_cut();
+
+    sim::DiskFaults& faults = bench.bench.disk().faults;
+    faults.cache_miss = faults.cache_bypass = 0;
+    ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
+    const std::string segment = DamageBench::path_of(offset_file_name(Offset{0}, kLogSuffix));
+    const auto is_verified = [&] {
+        const uint64_t before = bench.bench.disk().read_bytes[segment];
+        EXPECT_TRUE(bench.bench.run(bench.find("t")->read_cold(Offset{0}, 300'000, Offset{12}, true,
+                                                               ReadUse::fetch_unread)));
+        return bench.bench.disk().read_bytes[segment] > before;
+    };
+    EXPECT_TRUE(is_verified());
+    EXPECT_TRUE(is_verified());
+    ASSERT_TRUE(bench.bench.run(bench.finish_boot()));
+    EXPECT_FALSE(is_verified());
+}
+
 /// The journal has no copy of a direct write, so the replay cannot repair it.
 TEST(UnsyncedReplay, RealCorruptionIsReportedAfterTheSyncAndFailsNoTruncation) {
     for (const bool truncates : {false, true}) {
