@@ -213,6 +213,8 @@ private:
         if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
             drop_outlier(before, *epochs.first_epoch);
         if (epochs.has_outvoted) log_.epochs.set_certain(true);
+        // If the sync of its trim has failed, the file has its size only in the page cache.
+        if (!last) log_.segments[index]->file().forget_reservation(/*has_tail=*/true);
         damaged_ = end.damage.has_value();
         end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
         // Its indexes are written when its aborted transactions are known too.

@@ -115,6 +115,28 @@ TEST_F(Preallocate, APictureTellsOfTheRoomUntilTheCutIsSynced) {
     EXPECT_FALSE(catalogue_entry(log.instance().state()).segments.front().has_tail);
 }
 
+/// After the failed sync, only the page cache has the new size of the closed segment.
+TEST_F(Preallocate, ALoadFromTheFilesRepeatsATrimWhoseSyncHasFailed) {
+    bench.start();
+    Log& log = bench.create("t");
+    append(log, "one");
+    const uint64_t data = log.size_bytes();
+    Log& other = bench.create("other");
+    for (int i = 0; i < 12; ++i) append(other, "until the journal has forgotten the first segment");
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = kFirst});
+    ASSERT_TRUE(log.roll());
+    ASSERT_TRUE(bench.append(log, "two"));
+    // After a truncation, the catalogue no longer describes the log.
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{1})));
+    bench.run_for(1s);
+    ASSERT_TRUE(log.is_offline());
+    bench.kill();
+    bench.start();
+    bench.clean_stop();
+    bench.power_cut();
+    EXPECT_EQ(file_size(kFirst), data);
+}
+
 TEST_F(Preallocate, ABitThatFlipsInTheReservedRoomIsNoBatchThatTheJournalLost) {
     bench.start();
     Log& log = bench.create("t");
