@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/recovery_epochs.h"
 #include "config/node_facts.h"
@@ -116,6 +117,7 @@ Task<> ReplicaFetcher::take(FetchResponse response) {
     }
     if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
     if (!queued.empty()) (void)co_await when_all(runtime_, std::move(queued));
+    if (!restarts_.empty()) runtime_.spawn(begin_anew(std::exchange(restarts_, {})));
     session_.take_response(response);
 }
 
@@ -164,7 +166,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
         session_.rests(key);
         const Buffer records = data.records ? data.records->flatten() : Buffer();
         const Offset end = partition->log().log_end();
-        runtime_.spawn(begin_anew({{key, epoch, end, records, purges_of(data)}}));
+        restarts_.push_back({key, epoch, end, records, purges_of(data)});
         return;
     }
     if (data.records && !data.records->empty()) {

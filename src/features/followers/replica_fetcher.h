@@ -151,10 +151,12 @@ private:
     /// Back in a moment.
     std::set<PartitionKey> pending_;
     Instant patience_;  ///< with those
-    /// These wait for a slow disk, so no other partition waits for them.
+    /// These wait for a slow disk, so no other partition waits for their syncs.
     std::set<PartitionKey> slow_;
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;
+    /// The response that is being taken makes these logs restart.
+    std::vector<Anew> restarts_;
     ReplicaSession session_;
     /// When the partitions outside their ISR are repeated next; never while there is none.
     Instant repeat_at_ = kNever;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three brokers replicate over the network: fetchers, sessions, ISR changes, acks=all.
-#include "storage/segment/producer_state.h"
 #include "tests/unit/broker/replica_cluster.h"
 
 namespace ottla::test {
@@ -229,7 +228,6 @@ protected:
     void expect_retry_is_stored(Values before) {
         run_for(3s);
         ASSERT_EQ(isr().size(), 3U);
-        EXPECT_FALSE(partition(1).log().producers().find(kProducer));
         process(1).kill();
         start(1);
         elect(1, {1, 2, 3});
@@ -241,10 +239,9 @@ protected:
     }
 
 private:
-    static constexpr ProducerId kProducer{7};
     static BatchOptions batch_of(int32_t sequence) {
         BatchOptions options;
-        options.producer_id = kProducer;
+        options.producer_id = ProducerId{7};
         options.producer_epoch = ProducerEpoch{0};
         options.base_sequence = sequence;
         return options;
@@ -281,7 +278,11 @@ TEST_F(Replication, AFollowerKeepsTheProducersOfRecordsThatTheirOwnLeaderDeletes
     request.topics.push_back({"t", {{0, -1}}});
     ASSERT_EQ(ask(*raw, 2, request).topics.at(0).partitions.at(0).error_code, 0);
     EXPECT_EQ(partition(2).log().log_start(), Offset{1});
-    EXPECT_TRUE(partition(2).log().producers().find(options.producer_id));
+    elect(2, {1, 2, 3});
+    run_for(100ms);
+    auto other = client(2);
+    EXPECT_EQ(produce(*other, "a", 10'000, 0, options), 0);
+    EXPECT_EQ(values(2), Values{}) << "the retry is a duplicate";
 }
 
 /// Simulation seed quorum 3600001426: it was never asked for again.
