@@ -7,6 +7,7 @@
 
 #include "records/control.h"
 #include "records/records.h"
+#include "storage/log/log_instance.h"
 #include "tests/sim/storage_program.h"
 #include "tests/sim/transaction_model.h"
 
@@ -380,6 +381,11 @@ void LogDriver::took(const storage::AppendResult& result, const Buffer& batch) {
 }
 
 Task<> LogDriver::truncate() {
+    // A truncation takes lost pages of the replay for corruption, so brokers follow only after the recovery.
+    if (world_.machine.disk().faults.early_write_back_error != 0 &&
+        !log_->instance().directory().is_recovered()) {
+        co_return;
+    }
     const LogState& now = tested_.model.now();
     // What a cleaner may have worked on is replicated, and never truncated.
     const Offset lowest =
