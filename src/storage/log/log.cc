@@ -149,14 +149,7 @@ Task<Status> Log::restart_at(Offset offset) {
                                    "offset {1}",
                                    path(), log_end().value(), offset.value()));
     }
-    const Gate::Pass inside = instance_->users().enter();
-    CO_TRY_STATUS(co_await reshape(instance_, leap_log, offset));
-    // First the end is there for certain, then the start follows it: they never pass each other.
-    CO_TRY_STATUS(
-        co_await instance_->directory().journal().wait_durable(instance_->state().marked_group()));
-    CO_TRY_STATUS(delete_before(offset));
-    // What the leader has deleted was committed.
-    note_high_watermark(offset);
+    CO_TRY_STATUS(co_await reshape(instance_, restart_log, offset));
     co_return co_await sync_start();
 }
 

@@ -73,6 +73,21 @@ Task<Result<CutPoint>> find_cut(LogInstance& instance, Offset offset) {
     co_return CutPoint{.place = std::move(place), .indexes = std::move(pin)};
 }
 
+/// Removes all batches and all producers, and moves the log end to `offset`.
+Task<Status> leap(LogInstance& instance, Offset offset) {
+    LogState& log = instance.state();
+    while (log.ends().start() < log.ends().end()) {
+        const Offset start = log.ends().start();
+        const Result<CutPoint> cut = co_await find_cut(instance, start);
+        if (!cut && log.ends().start() != start) continue;  // Retention has moved the start.
+        if (!cut) co_return std::unexpected(cut.error());
+        log.leap_to(offset, &cut->place);
+        co_return Status();
+    }
+    if (offset > log.ends().end()) log.leap_to(offset, nullptr);
+    co_return Status();
+}
+
 }  // namespace
 
 Task<Status> truncate_log(LogInstance& instance, Offset offset) {
@@ -117,20 +132,17 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
     co_return rebuilt;
 }
 
-Task<Status> leap_log(LogInstance& instance, Offset offset) {
+Task<Status> restart_log(LogInstance& instance, Offset offset) {
     CHECK(instance.shape().free() == 0, "one truncation or swap at a time");
     LogState& log = instance.state();
     CO_TRY_STATUS(log.usable());
     log.begin_epoch(kNoLeaderEpoch);
-    while (log.ends().start() < log.ends().end()) {
-        const Offset start = log.ends().start();
-        const Result<CutPoint> cut = co_await find_cut(instance, start);
-        if (!cut && log.ends().start() != start) continue;  // Retention has moved the start.
-        if (!cut) co_return std::unexpected(cut.error());
-        log.leap_to(offset, &cut->place);
-        co_return Status();
-    }
-    if (offset > log.ends().end()) log.leap_to(offset, nullptr);
+    CO_TRY_STATUS(co_await leap(instance, offset));
+    // In memory, the start never passes the durable end.
+    CO_TRY_STATUS(co_await log.directory().journal().wait_durable(log.marked_group()));
+    CO_TRY_STATUS(log.delete_before(offset));
+    // What the leader has deleted was committed.
+    log.note_high_watermark(offset);
     co_return Status();
 }
 

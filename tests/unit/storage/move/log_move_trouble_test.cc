@@ -56,6 +56,29 @@ TEST(LogMove, EndsWithItsLogsDeletionAndTheNameMayBeUsedAgain) {
     }
 }
 
+/// The new end of a relaxed log counts as durable before its commit, which the new start waits for.
+TEST(LogMove, DoesNotTakeOverBetweenTheNewEndAndTheNewStartOfARestart) {
+    MoveBench bench;
+    bench.observes = true;
+    bench.config.durability = Durability::relaxed;
+    bench.start();
+    Log& log = bench.create();
+    append_values(bench, log, 5);
+    ASSERT_TRUE(bench.move(log));
+    bench.run_for(1s);
+    ASSERT_TRUE(bench.append(log, "in the same group"));
+    bench.bench.disk().faults.slow_under = kFrom + "/.ottla-journal";
+    const auto restart = [](Log& restarted) -> Task<> {
+        EXPECT_TRUE(co_await restarted.restart_at(Offset{100}));
+    };
+    bench.ports().runtime.spawn(restart(log));
+    bench.store->permit_swap(log.name());
+    for (int i = 0; i < 100'000 && log.log_dir() == kFrom; ++i) bench.bench.world.step();
+    ASSERT_EQ(log.log_dir(), kTo);
+    EXPECT_EQ(log.log_start(), Offset{100});
+    bench.run_for(10s);
+}
+
 TEST(LogMove, ToADirectoryThatFailsLeavesTheLogWhereItIs) {
     MoveBench bench;
     bench.observes = true;
