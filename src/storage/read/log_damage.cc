@@ -231,7 +231,9 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     const bool has_capacity = ranges_.size() < kMostNotes;
     // Walks pass over damage in replayed records. If they failed, real corruption would fail every start.
     const bool awaits_recovery = has_capacity && is_unsynced_replay(range.first);
-    if (!awaits_recovery && !log_.is_loading() && may_be_lost(range.first, range.end) &&
+    // The range is empty if the next batch has lost its base offset, which no checksum covers.
+    const bool is_unsynced = may_be_lost(range.first, std::max(range.end, range.first + 1));
+    if (!awaits_recovery && !log_.is_loading() && is_unsynced &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
         co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
     }

@@ -463,6 +463,23 @@ TEST(MappedRead, LostPagesThatLeaveTheCacheOneByOneAreNotCalledCorrupt) {
     }
 }
 
+TEST(MappedRead, UnsyncedBytesThatEndInTheBaseOffsetOfTheNextBatchAreNotCalledCorrupt) {
+    Fetching fetching;
+    fetching.write(1);
+    const uint64_t second = fetching.log->size_bytes();
+    fetching.write(21);
+    ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
+    ASSERT_EQ(fetching.log->synced_end(), Offset{0});
+    const std::string path = kDirectory + "/topic-0/" + offset_file_name(Offset{0}, kLogSuffix);
+    ASSERT_TRUE(fetching.bench.disk().flip_bit(path, batch_layout::kMagic, 1));
+    ASSERT_TRUE(fetching.bench.disk().flip_bit(path, second + sizeof(int64_t) - 1, 0));
+    const auto read =
+        fetching.bench.run(fetching.log->read_cold(Offset{0}, kFetchBytes, Offset{22}, true));
+    ASSERT_FALSE(read);
+    EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
+    EXPECT_EQ(fetching.damage_reports, 0);
+}
+
 /// The truncated batch has the right offset, checksum and epoch, so no check of a read would reject it.
 TEST(MappedRead, AFailedWriteBackDoesNotBringATruncatedBatchBack) {
     Fetching fetching;
