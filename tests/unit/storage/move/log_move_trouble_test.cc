@@ -69,7 +69,8 @@ TEST(LogMove, DoesNotTakeOverBetweenTheNewEndAndTheNewStartOfARestart) {
     ASSERT_TRUE(bench.append(log, "in the same group"));
     bench.bench.disk().faults.slow_under = kFrom + "/.ottla-journal";
     const auto restart = [](Log& restarted) -> Task<> {
-        EXPECT_TRUE(co_await restarted.restart_at(Offset{100}));
+        const Status done = co_await restarted.restart_at(Offset{100});
+        EXPECT_TRUE(done);
     };
     bench.ports().runtime.spawn(restart(log));
     bench.store->permit_swap(log.name());
