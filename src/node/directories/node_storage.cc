@@ -27,6 +27,10 @@ Task<Status> begin_writing(broker::Shard& shard, std::string log_dir) {
     co_return Status();
 }
 
+Task<Status> check_online(broker::Shard& shard, std::string log_dir) {
+    co_return shard.store().check_online(log_dir);
+}
+
 Task<Status> lose_directory(broker::Shard& shard, std::string log_dir, Error why) {
     shard.store().take_offline(log_dir, why);
     co_return Status();
@@ -158,6 +162,11 @@ Task<> NodeStorage::finish_recovery() {
 /// A full disk is waited for, as the journals wait for it: the old ones are kept meanwhile.
 Task<Status> NodeStorage::finish_recovery_of(size_t index) {
     const std::string path = directories_->served()[index].path;
+    // If a sync has failed while a shard loaded its logs, the next start needs the journals.
+    for (uint32_t i = 0; i < config_.shard_count; ++i) {
+        auto work = [path](broker::Shard& there) { return check_online(there, path); };
+        CO_TRY_STATUS(co_await control_.on(ShardIndex{i}, std::move(work)));
+    }
     Status finished = co_await directories_->finish_recovery(index);
     while (!finished && finished.error().code == ErrorCode::no_space && !lifecycle_.is_stopping()) {
         co_await lifecycle_.sleep_for(kFullDiskInterval);

@@ -440,6 +440,12 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
     return all;
 }
 
+Status LogStore::check_online(const std::string& log_dir) const {
+    const auto found = parts_->directories.find(log_dir);
+    if (found == parts_->directories.end() || !found->second->context().error()) return {};
+    return std::unexpected(*found->second->context().error());
+}
+
 void LogStore::take_offline(const std::string& log_dir, const Error& why) {
     const auto home = parts_->directory(log_dir);
     if (home) (*home)->context().fail_with(why);

@@ -57,6 +57,15 @@ Task<Status> LogFolder::remove_leftovers() {
     co_return Status();
 }
 
+/// The replay may have written the segment. Its own check would no longer see the error, and drop the journals.
+Task<Status> LogFolder::sync_loaded(Segment& segment) {
+    if (const Status synced = co_await segment.file().sync(); !synced) {
+        log_.directory().fail_with(synced.error());
+        co_return log_.usable();
+    }
+    co_return co_await segment.sync();
+}
+
 /// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
 /// absence says nothing, comes first.
 Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> closed) {
@@ -79,7 +88,7 @@ Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> c
             CO_TRY(const auto index, co_await files.open(path, options));
             if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
         }
-        CO_TRY_STATUS(co_await segment->sync());
+        CO_TRY_STATUS(co_await sync_loaded(*segment));
         // A walk need not choose the index entries that the cleaner did.
         CO_TRY_STATUS(co_await renew_sums(log_, segment));
         log_.release_indexes(*segment);

@@ -218,7 +218,7 @@ private:
         damaged_ = end.damage.has_value();
         end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
         // Its indexes are written when its aborted transactions are known too.
-        co_return co_await log_.segments[index]->sync();
+        co_return co_await log_.files.folder().sync_loaded(*log_.segments[index]);
     }
 
     /// The last batch of the segment before began the newest epoch of `before`. If `next`, which follows it, goes on
