@@ -421,6 +421,31 @@ TEST_F(BrokerTest, SeveralDirectoriesShareTheLogsAndComeBackTogether) {
     stop();
 }
 
+/// The failed sync takes the error away from the recovery's own check of that segment.
+TEST_F(BrokerTest, KeepsItsJournalsIfTheSyncOfAReplayedSegmentFailsDuringTheLoad) {
+    // Nothing syncs the first segment of a relaxed log before its full index rolls it.
+    ASSERT_TRUE(settings_.set("ottla.durability", "relaxed", Settings::Source::command_line));
+    ASSERT_TRUE(settings_.set("log.index.size.max.bytes", "24", Settings::Source::command_line));
+    ASSERT_TRUE(start());
+    auto raw = client();
+    const Uuid id = create_topic(*raw, "t", 1);
+    const auto value = [](int i) { return std::to_string(i) + std::string(3000, 'x'); };
+    for (int i = 0; i < 10; ++i) produce(*raw, 13, id, 0, {value(i)});
+    kill();
+    server_.machine().disk().plan(
+        {.file_kind = FileOp::Kind::sync, .path = "/t-0/00000000000000000000.log"});
+    (void)start();
+    world_.run_for(2s);
+    server_.machine().power_cut();
+    ASSERT_TRUE(start());
+    raw = client();
+    for (int i = 0; i < 10; ++i) {
+        const Values found = fetch(*raw, 13, id, 0, i);
+        EXPECT_TRUE(!found.empty() && found.front() == value(i)) << i;
+    }
+    stop();
+}
+
 TEST_F(BrokerTest, AnotherNodesDirectoryIsRefusedByName) {
     ASSERT_TRUE(start());
     stop();
