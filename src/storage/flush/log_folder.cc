@@ -59,7 +59,8 @@ Task<Status> LogFolder::remove_leftovers() {
 
 /// The replay may have written the segment. Its own check would no longer see the error, and drop the journals.
 Task<Status> LogFolder::sync_loaded(Segment& segment) {
-    if (const Status synced = co_await segment.file().sync(); !synced) {
+    const Status synced = co_await segment.file().sync();
+    if (!synced) {
         log_.directory().fail_with(synced.error());
         co_return log_.usable();
     }
