@@ -103,6 +103,9 @@ class AfterACrash(unittest.TestCase):
         refused = run(*broker.command(), check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn(b"journal", refused.stdout + refused.stderr)
+        if old_release.RELEASE == "0.3.0":
+            # That release takes a newer format for corruption, and withdraws its proof that no record was lost.
+            del before[pathlib.Path(broker.data, ".ottla-incarnation")]
         self.assertEqual(files(broker.data), before)
 
     def test_the_old_version_replays_each_format_or_refuses_it_and_changes_nothing(self):
