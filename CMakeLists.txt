@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
 include(cmake/defaults.cmake)
-project(ottla VERSION 0.5.0 LANGUAGES CXX)
+project(ottla VERSION 0.6.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "The default of OTTLA_TESTS" ON)
 option(OTTLA_TESTS "Build the unit tests and the simulator" ${BUILD_TESTING})
