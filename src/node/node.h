@@ -2,7 +2,7 @@
 // Node: everything of a broker below its sockets, and the order in which it starts and stops. On the control shard.
 //
 //   open   directories locked, formatted if new (who joins others learns first which cluster that is); the metadata log
-//          read and judged: a start that is refused by then has changed nothing; directories replayed, served; every
+//          read and judged: a start that is refused by then has changed nothing; directories replayed, synced, served; every
 //          LogStore prepared
 //   join_quorum
 //          this node has caught up with the metadata quorum, whoever leads it, however long that takes; its
@@ -11,8 +11,8 @@
 //          moment is loaded, heartbeats begin, the broker is unfenced, and what follows is applied in order as it is
 //          committed
 //   finish_recovery
-//          what was replayed is synced, then this run's journals begin: until then records are read, and
-//          what is written waits. After the first answer, because nothing else takes as long
+//          the old journals are dropped, then this run's begin: until then records are read, and what is
+//          written waits. That may be long on a full disk
 //   hand_over
 //          others lead what this broker led; clients are served meanwhile
 //   leave  waiters failed, partitions closed, logs flushed and checkpointed, directories closed

@@ -122,7 +122,7 @@ bool proves_damage(std::span<const std::byte> rest,
 }  // namespace
 
 MetadataLog::MetadataLog(Ports ports, std::string directory, storage::SegmentLimits limits)
-    : ports_(ports), directory_(std::move(directory)), limits_(limits) {}
+    : ports_(ports), syncs_(ports.files), directory_(std::move(directory)), limits_(limits) {}
 
 Task<Result<std::unique_ptr<MetadataLog>>> MetadataLog::open(
     Ports ports,
@@ -296,7 +296,7 @@ Task<Status> MetadataLog::sync_found() {
     CO_TRY(Buffer last, co_await active.read(from, size - from));
     CO_TRY(const std::shared_ptr<File> file, co_await active.file().open(true));
     if (!last.empty()) CO_TRY_STATUS(co_await active.file().write(from, Chain(std::move(last))));
-    CO_TRY_STATUS(co_await storage::sync_anew(*file, size));
+    CO_TRY_STATUS(co_await syncs_.resize_and_sync(*file, size));
     co_return co_await ports_.files.sync_directory(directory_);
 }
 
@@ -323,7 +323,7 @@ Task<Status> MetadataLog::roll() {
     if (!segments_.empty()) {
         storage::Segment& old = *segments_.back();
         CO_TRY_STATUS(co_await old.write_indexes());
-        CO_TRY_STATUS(co_await old.sync());
+        CO_TRY_STATUS(co_await old.sync(syncs_));
         CO_TRY_STATUS(co_await sync_names());
     }
     segments_.push_back(std::make_unique<storage::Segment>(ports_.files, directory_, end_, limits_,
@@ -374,7 +374,7 @@ Task<Status> MetadataLog::append_piece(std::vector<Buffer> batches) {
     }
     CO_TRY_STATUS(co_await active.file().write(position, std::move(chain)));
     note_written();
-    CO_TRY_STATUS(co_await active.sync());
+    CO_TRY_STATUS(co_await active.sync(syncs_));
     CO_TRY_STATUS(co_await sync_names());
     co_return co_await note_epochs(std::move(batches));
 }
@@ -434,7 +434,7 @@ Task<Status> MetadataLog::cut(storage::Segment& segment, Offset end) {
     }
     segment.note_truncate(end, *finder.position());
     CO_TRY_STATUS(co_await segment.file().truncate(*finder.position()));
-    co_return co_await segment.sync();
+    co_return co_await segment.sync(syncs_);
 }
 
 Task<Status> MetadataLog::write_quorum_state(QuorumState state,
@@ -488,7 +488,7 @@ Task<Result<std::vector<Buffer>>> MetadataLog::read(Offset from, size_t max_byte
 Task<Status> MetadataLog::close() {
     if (segments_.empty()) co_return Status();
     CO_TRY_STATUS(co_await segments_.back()->write_indexes());
-    CO_TRY_STATUS(co_await segments_.back()->sync());
+    CO_TRY_STATUS(co_await segments_.back()->sync(syncs_));
     co_return co_await sync_names();
 }
 

@@ -161,6 +161,7 @@ private:
     [[nodiscard]] storage::Segment* segment_of(Offset offset) const;
 
     Ports ports_;
+    storage::DirectorySync syncs_;
     const std::string directory_;
     const storage::SegmentLimits limits_;
     SnapshotId snapshot_id_;

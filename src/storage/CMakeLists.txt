@@ -1,8 +1,8 @@
 # The folders from the ground up (tests/tidy/layers.py).
 ottla_module(storage
-    UNIT segment/active_segment.cc segment/atomic_file.cc segment/catalogue.cc segment/file_names.cc
-        segment/index_cache.cc segment/index_store.cc segment/leader_epochs.cc segment/offset_index.cc
-        segment/open_files.cc segment/piece_check.cc segment/producer_budget.cc segment/producer_image.cc
+    UNIT segment/active_segment.cc segment/atomic_file.cc segment/catalogue.cc segment/directory_sync.cc
+        segment/file_names.cc segment/index_cache.cc segment/index_store.cc segment/leader_epochs.cc
+        segment/offset_index.cc segment/open_files.cc segment/piece_check.cc segment/producer_budget.cc segment/producer_image.cc
         segment/producer_state.cc segment/segment.cc segment/segment_file.cc segment/segment_indexes.cc
         segment/segment_scan.cc segment/segment_source.cc segment/segment_sums.cc segment/time_index.cc
         segment/transaction_index.cc segment/trusted_bytes.cc

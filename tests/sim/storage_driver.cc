@@ -381,8 +381,6 @@ void LogDriver::took(const storage::AppendResult& result, const Buffer& batch) {
 }
 
 Task<> LogDriver::truncate() {
-    // A truncation takes lost pages of the replay for corruption, so brokers follow only after the recovery.
-    if (!log_->instance().directory().is_recovered()) co_return;
     const LogState& now = tested_.model.now();
     // What a cleaner may have worked on is replicated, and never truncated.
     const Offset lowest =

@@ -34,16 +34,8 @@ Task<Status> LogDriver::check_around_damage() {
         }
         if (!slice) {
             const Offset behind = log_->instance().reader().damage().behind(at);
-            // In replayed records, only their sync tells corruption from a lost write-back.
-            const bool is_suspected = slice.error().code == ErrorCode::kafka_storage_error &&
-                                      behind > at && !log_->instance().directory().is_recovered();
-            if (is_suspected) {
-                world_.suspected_logs.insert(path);
-            } else if (world_.names_damage(slice.error())) {
-                ++holes;
-            } else {
-                co_return std::unexpected(slice.error());
-            }
+            if (!world_.names_damage(slice.error())) co_return std::unexpected(slice.error());
+            ++holes;
             at = behind > at ? behind : at + 1;
             continue;
         }

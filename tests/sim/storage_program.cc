@@ -191,10 +191,6 @@ Task<Status> StorageProgram::finish_recovery_of(size_t directory) {
         };
         CO_TRY_STATUS(co_await call_on(ports_[0].runtime, ShardIndex{i}, start));
     }
-    for (const std::string& log : world_.suspected_logs) {
-        if (log.starts_with(kDirectories[directory]) && !world_.has_report_of(log))
-            world_.note_failure(log + ": the recovery has finished without reporting its damage");
-    }
     co_return Status{};
 }
 

@@ -305,7 +305,6 @@ void StorageWorld::start(uint32_t shards) {
     if (shards == 0) shards = static_cast<uint32_t>(random.between(1, 3));
     settings.shards = shards;
     reports.clear();
-    suspected_logs.clear();
     // Two: whatever is opened closes another one, and a second dirty file asks for a checkpoint.
     settings.open_files = random.between(2, 6);
     process.start([this](Process& now) { return std::make_unique<StorageProgram>(*this, now); },

@@ -121,8 +121,6 @@ public:
     bool writes_in_bursts = false;
     uint64_t refusals = 0;                 ///< of logs or reads, by name, for that reason
     std::vector<storage::Damage> reports;  ///< in the run of the process that began last
-    /// The logs in which that run met damage before its recovery had finished.
-    std::set<std::string> suspected_logs;
     [[nodiscard]] bool has_report_of(const std::string& log_path) const;
     uint64_t appended = 0;
     uint64_t duplicates = 0;

@@ -97,7 +97,7 @@ IMPURE = {
 # A failed CHECK must not block on a full standard error.
 IMPURE["poll.h"] += ("src/base/check.cc",)
 IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/metrics",
-                             "include/ottla/metrics.h")
+                             "include/ottla/metrics.h", "src/storage/segment/directory_sync.h")
 IMPURE["sys/auxv.h"] = ("src/base/crc32c.cc",)  # It asks which instructions the processor has.
 IMPURE["ctime"] = _OUTER + ("tests/sim/sim_main.cc",)  # It times runs from outside.
 _IMPURE_FOLDERS = ("sys/", "netinet/", "arpa/", "linux/")

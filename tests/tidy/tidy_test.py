@@ -38,6 +38,13 @@ BAD = {
         {"src/server/x.h": header('#include "contracts/group_report.h"\n')},
         {"src/newcomer/x.h": header("")},
     ],
+    "raw-sync": [
+        {"src/storage/flush/x.cc": unit(f"Task<> f() {{\n    co_await {call};\n}}\n")}
+        for call in ("file->sync()", "(*file).check()", "files_.check(path)", "home.files().sync_directory(path)",
+                     "files.sync_all(path)", "file->write_and_sync(0, bytes)", "replace_file(files, path, text)",
+                     "storage::write_file(files, path, text)", "file->write(0, bytes, {.then_sync = true})",
+                     "DirectorySync(files).sync_folder(path)")
+    ],
     "unit": [
         {"src/raft/CMakeLists.txt": "ottla_module(raft UNIT a.cc b.cc)\n",
          "src/raft/a.cc": unit(f"namespace ottla {{\nnamespace {{\n{private}\n}}\n}}\n"),

@@ -27,8 +27,9 @@ BANNED = [
     (r"\bstd\s*::\s*(async|future|promise|packaged_task|call_once|once_flag)\b", _SHELL,
      "Task, Event and when_all of include/ottla"),
     (r"\bstd\s*::\s*atomic\w*\b",
-     _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
-     "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
+     _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics",
+               "src/storage/segment/directory_sync.h"),
+     "shards share nothing: no atomics outside src/io, buffer counts, metrics and the state of syncs"),
     (r"\bthread_local\b", ("include/ottla/activity.h", "src/base/allocation_cache.cc", "src/io/", "tests/unit/io/"),
      "pass the object instead"),
     (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/unit/raft/",), "configuration is read in src/app and passed down"),
@@ -69,6 +70,25 @@ def banned_words(tree):
                 match = pattern.search(line)
                 if match and not source.path.startswith(allowed):
                     yield source.path, number, f"'{match.group(0).strip()}': {instead}"
+
+
+_RAW_SYNC = re.compile(
+    r"(?:\.|->)\s*(?:sync|check)\s*\(\s*\)|\b(?:files_?|file_system_?|files\(\))\s*\.\s*check\s*\(|"
+    r"\b(?:sync_directory|sync_all|write_and_sync|then_sync|syncs_only_itself|WriteMode|File(?:System)?Op)\b|"
+    r"(?<![\w.>])(?:replace|write)_file\s*\((?!\s*FileSystem\b)|"
+    r"\bDirectorySync\s*(?:\w+\s*)?[({]")
+_OWNS_SYNCS = ("src/storage/segment/directory_sync.", "src/storage/segment/atomic_file.cc")
+
+
+@rule("raw-sync")
+def raw_syncs(tree):
+    """A failed sync is final for its log directory only if it passes that directory's DirectorySync."""
+    for source in tree.cpp("src"):
+        if not source.path.startswith("src/storage/") or source.path.startswith(_OWNS_SYNCS):
+            continue
+        for match in _RAW_SYNC.finditer(source.code):
+            line = source.code.count("\n", 0, match.start()) + 1
+            yield source.path, line, f"'{match.group(0).strip()}': use the DirectorySync of the log directory"
 
 
 @rule("leftover")

@@ -68,7 +68,7 @@ public:
 
     /// Every log can be read, and from here on the directories are not clean.
     Task<Status> replay_and_serve();
-    /// Of one of served(): what was replayed there is synced, the journals of the previous run are gone.
+    /// Of one of served(): the journals of the previous run are gone.
     Task<Status> finish_recovery(size_t index);
     [[nodiscard]] const storage::RestartFigures& restart(size_t index) const {
         return directories_[index]->restart();

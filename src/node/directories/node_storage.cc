@@ -27,10 +27,6 @@ Task<Status> begin_writing(broker::Shard& shard, std::string log_dir) {
     co_return Status();
 }
 
-Task<Status> check_online(broker::Shard& shard, std::string log_dir) {
-    co_return shard.store().check_online(log_dir);
-}
-
 Task<Status> lose_directory(broker::Shard& shard, std::string log_dir, Error why) {
     shard.store().take_offline(log_dir, why);
     co_return Status();
@@ -162,11 +158,6 @@ Task<> NodeStorage::finish_recovery() {
 /// A full disk is waited for, as the journals wait for it: the old ones are kept meanwhile.
 Task<Status> NodeStorage::finish_recovery_of(size_t index) {
     const std::string path = directories_->served()[index].path;
-    // If a sync has failed while a shard loaded its logs, the next start needs the journals.
-    for (uint32_t i = 0; i < config_.shard_count; ++i) {
-        auto work = [path](broker::Shard& there) { return check_online(there, path); };
-        CO_TRY_STATUS(co_await control_.on(ShardIndex{i}, std::move(work)));
-    }
     Status finished = co_await directories_->finish_recovery(index);
     while (!finished && finished.error().code == ErrorCode::no_space && !lifecycle_.is_stopping()) {
         co_await lifecycle_.sleep_for(kFullDiskInterval);
@@ -182,11 +173,9 @@ Task<Status> NodeStorage::finish_recovery_of(size_t index) {
     lifecycle_.log().write(
         LogLevel::info,
         fmt::format("log directory {}: recovered from an unclean shutdown with {:.1f} MiB of "
-                    "journals, {} writes: read in {:.0f} ms, replayed in {:.0f} ms, then synced in "
-                    "{:.0f} ms",
+                    "journals, {} writes: read in {:.0f} ms, replayed and synced in {:.0f} ms",
                     path, static_cast<double>(took.journal_bytes) / (1024 * 1024), took.groups,
-                    in_milliseconds(took.finding), in_milliseconds(took.replaying),
-                    in_milliseconds(took.syncing)));
+                    in_milliseconds(took.finding), in_milliseconds(took.replaying)));
     co_return Status();
 }
 
@@ -221,7 +210,7 @@ Task<> NodeStorage::finish_recovery_before_close() {
 Task<Status> NodeStorage::close(BrokerEpoch epoch,
                                 std::optional<storage::MetadataEnd> metadata_end) {
     if (!stores_open_) co_return Status();
-    CHECK(finishing_recovery_, "what was replayed is synced before a clean shutdown");
+    CHECK(finishing_recovery_, "the old journals are dropped before a clean shutdown");
     const auto served = directories_->served();
     std::vector<Task<Result<Checkpoints>>> closing;
     for (uint32_t index = 0; index < config_.shard_count; ++index) {

@@ -2,7 +2,7 @@
 // NodeStorage: the log directories of a node and the LogStores of its shards, from locking to the clean shutdown.
 // It belongs to the control shard. The order is `open`, `serve`, `start_finishing_recovery`, `close`.
 //
-// Invariant: a journal of this run begins only after what was replayed in its directory is synced.
+// Invariant: no log is loaded before its replay is synced, and no journal begins before the old ones are dropped.
 #pragma once
 
 #include <functional>
@@ -36,12 +36,12 @@ public:
 
     /// Locks the directories, and formats them if all are new. A node that joins learns the cluster id first.
     Task<Status> open(storage::StorageSettings settings, const QuorumSetup& setup);
-    /// Formats added directories, replays the journals and prepares the stores. `expected`: the
+    /// Formats added directories, replays and syncs the journals, and prepares the stores. `expected`: the
     /// directories that the metadata has for this node.
     Task<Status> serve(std::vector<Uuid> expected);
     /// In the background. Until it is done, records can be read, and appends wait.
     void start_finishing_recovery();
-    /// The same in place, unless it was started: what an earlier run has acknowledged is always synced.
+    /// The same in place, unless it was started.
     Task<> finish_recovery_before_close();
     /// `epoch`: of this process as a broker, or -1.
     Task<Status> close(BrokerEpoch epoch, std::optional<storage::MetadataEnd> metadata_end);

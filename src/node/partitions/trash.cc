@@ -71,7 +71,7 @@ Trash::Trash(const broker::Services& services, Logger& log)
 void Trash::found(const std::vector<storage::KeptLog>& logs,
                   const std::vector<storage::ServedDirectory>& directories) {
     for (const storage::ServedDirectory& directory : directories) {
-        if (!directory.failure) directories_.emplace(directory.path, directory.directory_id);
+        if (!directory.failure) directories_.emplace(directory.path, directory);
     }
     for (const storage::KeptLog& log : logs) add(log);
 }
@@ -119,7 +119,8 @@ std::optional<std::string> Trash::directory_of(const PartitionKey& key,
     std::optional<std::string> found;
     for (auto at = entries_.lower_bound({key, {}}); at != entries_.end() && at->first.first == key;
          ++at) {
-        if (!found || directories_.at(at->first.second) == assigned) found = at->first.second;
+        if (!found || directories_.at(at->first.second).directory_id == assigned)
+            found = at->first.second;
     }
     return found;
 }
@@ -201,7 +202,7 @@ Task<Status> Trash::read_details(Key key) {
         log.name.topic,
         content->since,
         {.partition = key.first.index.value(),
-         .directory = directories_.at(key.second),
+         .directory = directories_.at(key.second).directory_id,
          .bytes = static_cast<int64_t>(content->bytes),
          .last_epoch = log.epochs && !log.epochs->empty() ? log.epochs->back().epoch.value() : -1,
          .end_offset = log.end.value_or(kNoOffset).value(),
@@ -294,7 +295,7 @@ Task<> Trash::run() {
             co_await remove_all(std::move(keys), /*needs_space=*/false);
         }
         Duration interval = kMaxSpaceCheckInterval;
-        for (const auto& [path, id] : directories_) {
+        for (const auto& [path, served] : directories_) {
             if (entries_.empty()) break;
             int64_t left = co_await headroom(path);
             if (left < 0) left = co_await make_space(path);
@@ -328,7 +329,8 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
         if (stays == true && found != entries_.end()) found->second = Entry{log, {}};
         if (stays == true) co_return Status();
     }
-    const Status removed = co_await storage::remove_kept_log(services_.ports.files, log);
+    storage::DirectorySync syncs(services_.ports.files, directories_.at(log.log_dir).sync_state);
+    const Status removed = co_await storage::remove_kept_log(syncs, log);
     found = entries_.find(key);
     if (removed && found != entries_.end() && found->second.is_being_removed) entries_.erase(found);
     if (!removed && std::exchange(next_check_, runtime_.now() + kRemovalRetryInterval) == kNever) {
@@ -353,8 +355,9 @@ Task<Result<bool>> Trash::drop_local_records(storage::KeptLog log) {
         return remote->covered_end(key, local.log_start, *local.end, *local.epochs);
     };
     const Offset uploaded_end = co_await call_on(runtime_, owner, find);
-    co_return co_await storage::drop_local_records(files, log, directories_.at(log.log_dir),
-                                                   uploaded_end);
+    const storage::ServedDirectory& served = directories_.at(log.log_dir);
+    storage::DirectorySync syncs(files, served.sync_state);
+    co_return co_await storage::drop_local_records(syncs, log, served.directory_id, uploaded_end);
 }
 
 Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {

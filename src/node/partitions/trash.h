@@ -107,7 +107,7 @@ private:
     std::vector<broker::RemoteLogs*> remote_logs_;
     metadata::ImagePtr image_;
     /// By path.
-    std::map<std::string, Uuid> directories_;
+    std::map<std::string, storage::ServedDirectory> directories_;
     std::map<Key, Entry> entries_;
     /// The logs that are being set aside and their directories, in the order of that work.
     std::multimap<broker::PartitionKey, std::string> arriving_;

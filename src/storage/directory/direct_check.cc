@@ -2,15 +2,14 @@
 #include "storage/directory/direct_check.h"
 
 #include "base/crc32c.h"
-#include "storage/segment/atomic_file.h"
 
 namespace ottla::storage {
 
-Task<Result<bool>> verify_direct_write(FileSystem& files,
+Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
                                        std::string path,
                                        JournalEntry entry,
                                        TestFaults faults) {
-    auto file = co_await files.open(path, {.write = true});
+    auto file = co_await syncs.files().open(path, {.write = true});
     // The name was durable before the write. Replay reports that it is gone.
     if (!file && file.error().code == ErrorCode::not_found) co_return false;
     if (!file) co_return std::unexpected(file.error());
@@ -24,7 +23,7 @@ Task<Result<bool>> verify_direct_write(FileSystem& files,
     if (faults.planted("trust-direct-write-in-cache")) co_return true;
     // Written again, because a failed sync may have left them in the page cache only.
     CO_TRY([[maybe_unused]] size_t written, co_await (*file)->write(entry.position, bytes));
-    CO_TRY_STATUS(co_await sync_anew(**file, size));
+    CO_TRY_STATUS(co_await syncs.resize_and_sync(**file, size));
     co_return true;
 }
 

@@ -8,12 +8,13 @@
 #include "ottla/file.h"
 #include "ottla/test_faults.h"
 #include "storage/journal/journal_format.h"
+#include "storage/segment/directory_sync.h"
 
 namespace ottla::storage {
 
 /// Whether the segment at `path` has the bytes of the direct entry. If so, they are durable afterwards, since
 /// records that a start has served must not vanish in a power cut.
-Task<Result<bool>> verify_direct_write(FileSystem& files,
+Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
                                        std::string path,
                                        JournalEntry entry,
                                        TestFaults faults);

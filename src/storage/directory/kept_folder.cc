@@ -187,21 +187,22 @@ Task<Status> rename_restored(LogInstance& log, KeepReason reason) {
     co_return Status();
 }
 
-Task<Status> remove_manifest(FileSystem& files, std::string folder, KeepReason reason) {
-    CO_TRY_STATUS(co_await remove_file(files, join_path(folder, manifest_name(reason))));
-    const Status synced = co_await files.sync_directory(folder);
+Task<Status> remove_manifest(DirectorySync& syncs, std::string folder, KeepReason reason) {
+    CO_TRY_STATUS(co_await remove_file(syncs.files(), join_path(folder, manifest_name(reason))));
+    const Status synced = co_await syncs.sync_folder(folder);
     co_return !synced && synced.error().code == ErrorCode::not_found ? Status() : synced;
 }
 
-Task<Status> remove_kept_log(FileSystem& files, KeptLog kept) {
-    CO_TRY_STATUS(co_await remove_manifest(files, kept_path(kept), kept.reason));
-    co_return co_await remove_log_directory(files, kept_path(kept));
+Task<Status> remove_kept_log(DirectorySync& syncs, KeptLog kept) {
+    CO_TRY_STATUS(co_await remove_manifest(syncs, kept_path(kept), kept.reason));
+    co_return co_await remove_log_directory(syncs.files(), kept_path(kept));
 }
 
-Task<Result<bool>> drop_local_records(FileSystem& files,
+Task<Result<bool>> drop_local_records(DirectorySync& syncs,
                                       KeptLog kept,
                                       Uuid directory_id,
                                       Offset uploaded_end) {
+    FileSystem& files = syncs.files();
     const std::string path = kept_path(kept);
     CO_TRY(auto entry, co_await read_manifest(files, path, kept.reason));
     if (!entry || !entry->epochs_known) co_return false;
@@ -228,17 +229,17 @@ Task<Result<bool>> drop_local_records(FileSystem& files,
     entry->tiered_start = entry->tiered_start.value_or(entry->log_start);
     entry->log_start = entry->recovery_point = entry->high_watermark = end;
     entry->log_end = end;
-    CO_TRY_STATUS(co_await remove_manifest(files, path, kept.reason));
+    CO_TRY_STATUS(co_await remove_manifest(syncs, path, kept.reason));
     for (const DirectoryEntry& file : names) {
         if (file.name != kPartitionMetadataFile &&
             file.name != offset_file_name(end, kSnapshotSuffix))
             CO_TRY_STATUS(co_await remove_file(files, join_path(path, file.name)));
     }
-    CO_TRY_STATUS(co_await replace_file(files, epochs_path, Buffer::copy_of(epochs.checkpoint())));
+    CO_TRY_STATUS(co_await syncs.replace_file(epochs_path, Buffer::copy_of(epochs.checkpoint())));
     CatalogueWriter writer(directory_id, 0);
     writer.add(*entry);
     CO_TRY_STATUS(
-        co_await replace_file(files, join_path(path, manifest_name(kept.reason)), writer.finish()));
+        co_await syncs.replace_file(join_path(path, manifest_name(kept.reason)), writer.finish()));
     co_return true;
 }
 

@@ -14,6 +14,7 @@
 #include "ottla/file.h"
 #include "storage/directory/kept_log.h"
 #include "storage/load/found_log.h"
+#include "storage/segment/directory_sync.h"
 
 namespace ottla::storage {
 
@@ -45,11 +46,11 @@ struct KeptContent {
 Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept);
 /// Gives the folder of a log that was loaded from it the log's own name. A catalogue must have the log.
 Task<Status> rename_restored(LogInstance& log, KeepReason reason);
-Task<Status> remove_manifest(FileSystem& files, std::string folder, KeepReason reason);
-Task<Status> remove_kept_log(FileSystem& files, KeptLog kept);
+Task<Status> remove_manifest(DirectorySync& syncs, std::string folder, KeepReason reason);
+Task<Status> remove_kept_log(DirectorySync& syncs, KeptLog kept);
 /// Removes all segments of a tiered log, but leaves what continues its remote part, up to a segment
 /// boundary at or below `uploaded_end`. False: it has no such part, and is unchanged.
-Task<Result<bool>> drop_local_records(FileSystem& files,
+Task<Result<bool>> drop_local_records(DirectorySync& syncs,
                                       KeptLog kept,
                                       Uuid directory_id,
                                       Offset uploaded_end);

@@ -62,13 +62,13 @@ bool tells_of_logs(const DirectoryEntry& entry) {
 }
 
 LogDirectory::LogDirectory(Ports ports, std::string path, StorageSettings settings)
-    : ports_(ports), path_(std::move(path)), settings_(settings) {}
+    : ports_(ports), path_(std::move(path)), settings_(settings), syncs_(ports.files) {}
 LogDirectory::~LogDirectory() = default;
 
 std::string LogDirectory::file(std::string_view name) const { return join_path(path_, name); }
 
 ServedDirectory LogDirectory::served() const {
-    return {path_, meta_ ? meta_->directory_id : Uuid{}, sums_.generation_id};
+    return {path_, meta_ ? meta_->directory_id : Uuid{}, sums_.generation_id, {}, syncs_.state()};
 }
 
 Task<Result<std::unique_ptr<LogDirectory>>> LogDirectory::open(Ports ports,
@@ -180,7 +180,7 @@ Task<Status> LogDirectory::write_sums(bool stopped, std::optional<MetadataEnd> m
         sums.stopped = stop.modified;
     }
     Buffer text = Buffer::copy_of(to_text(sums));
-    co_return co_await replace_file(ports_.files, file(kDirectorySumsFile), text);
+    co_return co_await syncs_.replace_file(file(kDirectorySumsFile), text);
 }
 
 /// A missing file is an empty one, and so is a damaged one: what they say can be found again.
@@ -201,11 +201,11 @@ Task<Result<OffsetCheckpoint>> LogDirectory::read_checkpoint(std::string_view na
 Task<Status> LogDirectory::format(MetaProperties meta) {
     CHECK(empty_, "only an empty directory is formatted");
     // Made here, or by a process that ended before it came to this.
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(parent_path(path_)));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(parent_path(path_)));
     meta_ = meta;
     empty_ = false;
     Buffer text = Buffer::copy_of(to_text(meta));
-    co_return co_await replace_file(ports_.files, file(kMetaPropertiesFile), text);
+    co_return co_await syncs_.replace_file(file(kMetaPropertiesFile), text);
 }
 
 Task<Status> LogDirectory::recover() {
@@ -218,7 +218,7 @@ Task<Status> LogDirectory::replay() {
     const bool is_refused = !replayed && replayed.error().code == ErrorCode::corrupt;
     if (is_refused || !damage_.empty()) {
         CO_TRY_STATUS(co_await remove_file(ports_.files, file(kIncarnationFile)));
-        CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+        CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     }
     // Without the guard what opens the logs may cut what the journals would bring again.
     if (replayed && !guarded_) replayed = co_await finish_recovery();
@@ -238,7 +238,8 @@ Task<Status> LogDirectory::replay_journals() {
     CO_TRY_STATUS(co_await read_catalogues(catalogues_among(names)));
     CO_TRY_STATUS(check_journals(found));
     restart_.finding = ports_.runtime.now() - began;
-    recovery_ = std::make_unique<Recovery>(ports_, path_, guarded_, known_, settings_);
+    recovery_ =
+        std::make_unique<Recovery>(ports_.runtime, syncs_, path_, guarded_, known_, settings_);
     note_journals(found);
     if (!found.chains.empty()) {
         CO_TRY_STATUS(co_await recovery_->replay(std::move(found.chains), names));
@@ -264,10 +265,6 @@ void LogDirectory::note_journals(const FoundJournals& found) {
 
 Task<Status> LogDirectory::finish_recovery() {
     if (recovery_ == nullptr) co_return Status();
-    const Instant began = ports_.runtime.now();
-    const bool early = settings_.faults.planted("drop-journals-before-sweep");
-    if (!journals_.empty() && !early && !swept_) CO_TRY_STATUS(co_await recovery_->sync());
-    swept_ = true;
     CO_TRY_STATUS(co_await remove_leftovers());
     // First what was learnt is where it stays, then what told it goes.
     const bool known = guarded_ || !known_.is_empty();
@@ -280,9 +277,11 @@ Task<Status> LogDirectory::finish_recovery() {
     CO_TRY_STATUS(co_await remove_catalogues(!has_catalogue));
     // From here on a crash may leave any subset of the files: they count as applied.
     for (const auto& [shard, journal_id] : journals_) {
-        CO_TRY_STATUS(co_await retire_journal(ports_.files, path_, shard, journal_id));
+        CO_TRY(Intact proof, syncs_.prove_intact());
+        CO_TRY_STATUS(co_await retire_journal(syncs_, path_, shard, journal_id, std::move(proof)));
     }
-    CO_TRY_STATUS(co_await drop_journals(std::exchange(journal_paths_, {})));
+    CO_TRY(Intact proof, syncs_.prove_intact());
+    CO_TRY_STATUS(co_await drop_journals(std::exchange(journal_paths_, {}), std::move(proof)));
     CO_TRY_STATUS(co_await remove_retired_markers(ports_.files, path_));
     TimeSlice slice(ports_.runtime);
     while (recovery_->forget_one() || known_.forget_one()) {
@@ -290,7 +289,6 @@ Task<Status> LogDirectory::finish_recovery() {
     }
     recovery_.reset();
     known_ = KnownLogs();
-    restart_.syncing = ports_.runtime.now() - began;
     co_return Status();
 }
 
@@ -318,7 +316,7 @@ Status LogDirectory::check_journals(const FoundJournals& found) const {
 }
 
 /// Their blocks are freed behind the start (5 to 20 ms a file), unless somebody may need them.
-Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths) {
+Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths, Intact /*proof*/) {
     uint64_t bytes = 0;
     for (std::string& path : paths) {
         CO_TRY(const FileStatus status, co_await ports_.files.status(path));
@@ -329,7 +327,7 @@ Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths) {
         // A new name may want space that there is not.
         if (!renamed) CO_TRY_STATUS(co_await remove_file(ports_.files, path));
     }
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     if (dropped_.empty()) co_return Status();
     CO_TRY(const DiskSpace space, co_await ports_.files.space(path_));
     std::vector<std::string> all(dropped_.begin(), dropped_.end());
@@ -412,7 +410,7 @@ Task<Status> LogDirectory::write_recovered() {
         writer.add(entry);
     }
     Buffer bytes = writer.finish();
-    co_return co_await replace_file(ports_.files, file(kRecoveredCatalogue), bytes);
+    co_return co_await syncs_.replace_file(file(kRecoveredCatalogue), bytes);
 }
 
 /// Those of shards, and what a crash left of one that was being written.
@@ -425,7 +423,7 @@ Task<Status> LogDirectory::remove_catalogues(bool recovered_too) {
         removed = true;
         CO_TRY_STATUS(co_await remove_file(ports_.files, file(entry.name)));
     }
-    if (removed) CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    if (removed) CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     co_return Status();
 }
 
@@ -478,7 +476,7 @@ Task<Status> LogDirectory::remove_leftovers() {
 Task<Status> LogDirectory::remove_log(TopicPartition name) {
     const std::string gone = file(deleted_directory_name(name, 0));
     CO_TRY_STATUS(co_await ports_.files.rename(file(log_directory_name(name)), gone));
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     std::erase_if(logs_, [&name](const FoundLog& log) { return log.name == name; });
     co_return co_await remove_log_directory(ports_.files, gone);
 }
@@ -487,11 +485,11 @@ Task<Status> LogDirectory::begin_serving() {
     const Status made = co_await ports_.files.make_directory(file(kGuardFolder));
     if (!made && made.error().code != ErrorCode::already_exists) co_return made;
     guarded_ = true;
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     // The directory's generation is known before anything is written in it.
     if (!ours_) CO_TRY_STATUS(co_await write_sums(false));
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kCleanShutdownFile)));
-    co_return co_await ports_.files.sync_directory(path_);
+    co_return co_await syncs_.sync_folder(path_);
 }
 
 Task<Status> LogDirectory::write_checkpoints(std::vector<LogCheckpoint> logs) {
@@ -506,15 +504,15 @@ Task<Status> LogDirectory::write_checkpoints(std::vector<LogCheckpoint> logs) {
         if (log.cleaned != kNoOffset) cleaned[log.name] = log.cleaned;
     }
     Buffer text = Buffer::copy_of(to_text(points));
-    CO_TRY_STATUS(co_await replace_file(ports_.files, file(kRecoveryPointFile), text));
+    CO_TRY_STATUS(co_await syncs_.replace_file(file(kRecoveryPointFile), text));
     text = Buffer::copy_of(to_text(starts));
-    CO_TRY_STATUS(co_await replace_file(ports_.files, file(kLogStartFile), text));
+    CO_TRY_STATUS(co_await syncs_.replace_file(file(kLogStartFile), text));
     text = Buffer::copy_of(to_text(watermarks));
-    CO_TRY_STATUS(co_await replace_file(ports_.files, file(kHighWatermarkFile), text));
+    CO_TRY_STATUS(co_await syncs_.replace_file(file(kHighWatermarkFile), text));
     has_cleaner_offsets_ = has_cleaner_offsets_ || !cleaned.empty();
     if (!has_cleaner_offsets_) co_return Status();
     text = Buffer::copy_of(to_text(cleaned));
-    co_return co_await replace_file(ports_.files, file(kCleanerOffsetFile), text);
+    co_return co_await syncs_.replace_file(file(kCleanerOffsetFile), text);
 }
 
 /// What a replay leaves of a copy is not complete, and Kafka, told about a clean stop, would go on with it.
@@ -536,13 +534,13 @@ Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
     // The journals are gone for certain before anything says that this was a clean stop.
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kSharedCommitFile)));
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kRecoveredCatalogue)));
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     Buffer text = Buffer::copy_of(clean_shutdown_text(broker_epoch));
-    CO_TRY_STATUS(co_await replace_file(ports_.files, file(kCleanShutdownFile), text));
+    CO_TRY_STATUS(co_await syncs_.replace_file(file(kCleanShutdownFile), text));
     CO_TRY_STATUS(co_await write_sums(true, metadata));
     const Status removed = co_await ports_.files.remove_directory(file(kGuardFolder));
     if (!removed && removed.error().code != ErrorCode::not_found) co_return removed;
-    CO_TRY_STATUS(co_await ports_.files.sync_directory(path_));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
     // As long as there is the guard they say why there are no journals.
     co_return co_await remove_retired_markers(ports_.files, path_);
 }

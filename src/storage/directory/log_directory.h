@@ -15,9 +15,9 @@
 //   .ottla-catalogue-*     what the journals no longer say (catalogue.h)
 //   {recovery-point,log-start,replication,cleaner}-offset-checkpoint
 //
-// Order of a start: open (lock, read) -> replay -> begin_serving -> logs() opened by their shards,
-// which may read -> finish_recovery (sync, journals removed) -> their journals begin. Until that is
-// done all that acknowledged records depend on is in the journals of the previous run, and a crash
+// Order of a start: open (lock, read) -> replay, which ends with a sync -> begin_serving -> logs() opened
+// by their shards, which may read -> finish_recovery (journals removed) -> their journals begin.
+// That last step needs disk space, so reads do not wait for it. Until it is done, a crash
 // is followed by the same start again; so no journal of this run may have begun
 // (LogStore::prepare). Of a stop: every LogStore::close -> close. Errors: locked, corrupt (names
 // the file), io_error, inconsistent_cluster_id, kafka_storage_error.
@@ -53,8 +53,7 @@ struct RestartFigures {
     uint64_t journal_bytes = 0;  ///< that had to be replayed
     size_t groups = 0;
     Duration finding{};    ///< journals and catalogues read and judged
-    Duration replaying{};  ///< until every log could be read
-    Duration syncing{};    ///< until the journals were not needed any more
+    Duration replaying{};  ///< until every log was written and synced
 };
 
 class LogDirectory {
@@ -85,12 +84,12 @@ public:
     Task<Status> format(MetaProperties meta);
     /// Instead of using it: a directory in which only the lock file is loses that again, and the lock.
     Task<> leave_as_found();
-    /// Replays every journal found, whatever the shard count was, into the segments. A stale
+    /// Replays every journal found, whatever the shard count was, into the segments, and syncs them. A stale
     /// journal over bytes that somebody else wrote is refused by name (corrupt). Without the guard
     /// it finishes the recovery too. Any corruption removes the incarnation file, also if the replay fails: the
     /// operator's repair may lose records and leaves no trace, and the broker must then not be an eligible leader.
     Task<Status> replay();
-    /// What was replayed is synced, what is known of the logs written, then the journals are removed.
+    /// What is known of the logs is written, then the journals are removed.
     /// no_space: nothing is lost by it; ask again.
     Task<Status> finish_recovery();
     /// Both.
@@ -137,7 +136,7 @@ private:
     Task<Status> remove_leftovers();
     Task<Status> drop_copies();
     [[nodiscard]] Status check_journals(const FoundJournals& found) const;
-    Task<Status> drop_journals(std::vector<std::string> paths);
+    Task<Status> drop_journals(std::vector<std::string> paths, Intact proof);
     Task<Status> read_catalogues(std::vector<std::string> names);
     static std::vector<std::string> catalogues_among(std::span<const DirectoryEntry> entries);
     Task<Status> write_recovered();
@@ -148,6 +147,7 @@ private:
     Ports ports_;
     const std::string path_;
     const StorageSettings settings_;
+    DirectorySync syncs_;
     std::unique_ptr<FileLock> lock_;
     std::optional<MetaProperties> meta_;
     std::vector<FoundLog> logs_;
@@ -167,7 +167,6 @@ private:
     std::map<ShardIndex, uint64_t> journals_;
     std::vector<std::string> journal_paths_;
     RestartFigures restart_;
-    bool swept_ = false;
     BrokerEpoch previous_broker_epoch_{-1};
     bool empty_ = false;
     bool only_lock_ = false;  ///< nothing else was there

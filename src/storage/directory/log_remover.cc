@@ -44,7 +44,7 @@ Task<Status> LogRemover::prepare_to_keep(LogInstance& log, KeptLog kept) {
     const auto taken = co_await ports_.files.status(kept_path(kept));
     if (taken && kept.reason == KeepReason::unexplained)
         co_return fail(ErrorCode::already_exists, kept_path(kept) + " already exists");
-    if (taken) CO_TRY_STATUS(co_await remove_kept_log(ports_.files, kept));
+    if (taken) CO_TRY_STATUS(co_await remove_kept_log(log.directory().syncs(), kept));
     CO_TRY_STATUS(co_await write_manifest(log, kept));
     co_return co_await checkpoints_.at(kept.log_dir).run();
 }
@@ -62,8 +62,8 @@ Task<Result<std::optional<std::string>>> LogRemover::erase(LogInstance& log,
         }
         if (kept->reason == KeepReason::deleted) {
             // A replay must not take the unsynced folder for a kept one.
-            const Status revoked =
-                co_await remove_manifest(ports_.files, log.state().identity().path, kept->reason);
+            const Status revoked = co_await remove_manifest(
+                log.directory().syncs(), log.state().identity().path, kept->reason);
             if (!revoked && revoked.error().code != ErrorCode::no_space)
                 co_return std::unexpected(revoked.error());
             kept.reset();

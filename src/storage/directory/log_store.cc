@@ -272,9 +272,9 @@ Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
     CO_TRY(KeptContent content, co_await read_kept_log(files, kept));
     if (kept.reason == KeepReason::unexplained) {
         // It may have been set aside under a new topic id.
-        CO_TRY_STATUS(
-            co_await replace_file(files, join_path(kept_path(kept), kPartitionMetadataFile),
-                                  Buffer::copy_of(partition_metadata_text(kept.topic_id))));
+        CO_TRY_STATUS(co_await host->context().syncs().replace_file(
+            join_path(kept_path(kept), kPartitionMetadataFile),
+            Buffer::copy_of(partition_metadata_text(kept.topic_id))));
     }
     content.log.name = name;
     auto loading = parts_->load(*host, std::move(content.log), {}, kept_folder_name(kept));
@@ -438,12 +438,6 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
     }
     for (const auto& rest : parts_->moves.rests()) note_copy(rest.get());
     return all;
-}
-
-Status LogStore::check_online(const std::string& log_dir) const {
-    const auto found = parts_->directories.find(log_dir);
-    if (found == parts_->directories.end() || !found->second->context().error()) return {};
-    return std::unexpected(*found->second->context().error());
 }
 
 void LogStore::take_offline(const std::string& log_dir, const Error& why) {

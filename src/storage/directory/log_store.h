@@ -159,8 +159,6 @@ public:
     Task<Status> checkpoint();
     /// After checkpoint(), for LogDirectory::write_checkpoints.
     [[nodiscard]] std::vector<LogCheckpoint> checkpoints(const std::string& log_dir) const;
-    /// The error if this shard has taken the directory offline.
-    [[nodiscard]] Status check_online(const std::string& log_dir) const;
     /// Another shard saw the directory fail.
     void take_offline(const std::string& log_dir, const Error& why);
 

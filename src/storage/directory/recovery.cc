@@ -27,13 +27,15 @@ Status is_one_batch(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-Recovery::Recovery(Ports ports,
+Recovery::Recovery(Runtime& runtime,
+                   DirectorySync& syncs,
                    std::string directory,
                    bool guarded,
                    const KnownLogs& known,
                    const StorageSettings& settings)
-    : runtime_(ports.runtime),
-      files_(ports.files),
+    : runtime_(runtime),
+      syncs_(syncs),
+      files_(syncs.files()),
       directory_(std::move(directory)),
       guarded_(guarded),
       faults_(settings.faults),
@@ -59,9 +61,9 @@ size_t Recovery::most_held(const StorageSettings& settings) {
 
 Task<Status> Recovery::replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names) {
     chains_ = std::move(chains);
-    CO_TRY(const auto shared, co_await recover_shared_pieces(files_, directory_, chains_));
+    CO_TRY(const auto shared, co_await recover_shared_pieces(syncs_, directory_, chains_));
     for (size_t i = 0; i < chains_.size(); ++i) {
-        CO_TRY_STATUS(co_await sync_newest_group(files_, chains_[i]));
+        CO_TRY_STATUS(co_await sync_newest_group(syncs_, chains_[i]));
         CO_TRY_STATUS(co_await first_pass(i, shared));
     }
     std::vector<Instance*> all;
@@ -79,21 +81,18 @@ Task<Status> Recovery::replay(std::vector<JournalChain> chains, std::vector<Dire
     auto finishing = fan_out(runtime_, all.size(), kLogsInParallel,
                              [this, &all](size_t i) { return finish(*all[i]); });
     CO_TRY_STATUS(co_await std::move(finishing));
+    if (!faults_.planted("drop-journals-before-sweep")) CO_TRY_STATUS(co_await sync_logs(all));
     for (const auto& [instance, log] : logs_) conclude(log);
     co_return Status();
 }
 
 /// One sweep writes what all logs have, names too; then each file is only asked whether its bytes arrived.
-Task<Status> Recovery::sync() {
-    std::vector<Instance*> all;
-    for (auto& [instance, log] : logs_) all.push_back(&log);
-    const Status swept = co_await files_.sync_all(directory_);
-    // Whatever the reason: it must not look like one that may be tried again.
-    if (!swept) co_return fail(ErrorCode::io_error, swept.error().detail);
+Task<Status> Recovery::sync_logs(std::vector<Instance*> all) {
+    CO_TRY_STATUS(co_await syncs_.sync_tree(directory_));
     auto syncing = fan_out(runtime_, all.size(), kLogsInParallel,
                            [this, &all](size_t i) { return check_files(*all[i]); });
     CO_TRY_STATUS(co_await std::move(syncing));
-    co_return co_await files_.sync_directory(directory_);
+    co_return co_await syncs_.sync_folder(directory_);
 }
 
 bool Recovery::forget_one() {
@@ -106,7 +105,7 @@ bool Recovery::forget_one() {
 Task<Status> Recovery::first_pass(size_t index, std::span<const PendingPiece> shared) {
     JournalChain& chain = chains_[index];
     CO_TRY(const std::vector<PendingPiece> pending,
-           co_await recover_pending_pieces(files_, chain, shared));
+           co_await recover_pending_pieces(syncs_, chain, shared));
     const size_t committed = chain.groups.size();
     const uint64_t newest = chain.groups.back().header.sequence;
     const bool is_newest_durable = newest <= known_.durable_through(chain.journal_id) ||
@@ -140,7 +139,7 @@ Task<Status> Recovery::first_pass(size_t index, std::span<const PendingPiece> sh
 Task<Result<bool>> Recovery::is_torn(const JournalEntry& entry, Stand stand) {
     Instance& log = logs_[entry.instance];
     if (log.path.empty() || faults_.planted("trust-torn-direct-write")) co_return false;
-    auto verifying = verify_direct_write(files_, segment_path(log, entry.segment_base, kLogSuffix),
+    auto verifying = verify_direct_write(syncs_, segment_path(log, entry.segment_base, kLogSuffix),
                                          entry, faults_);
     CO_TRY(const bool is_whole, co_await std::move(verifying));
     if (!is_whole) log.skipped.insert(stand.ordinal);

@@ -56,7 +56,8 @@ struct ReplayedLog {
 class Recovery {
 public:
     /// `guarded`: the guard folder was there, so nobody else can have written.
-    Recovery(Ports ports,
+    Recovery(Runtime& runtime,
+             DirectorySync& syncs,
              std::string directory,
              bool guarded,
              const KnownLogs& known,
@@ -65,11 +66,8 @@ public:
     /// What it may keep of the journals in memory.
     [[nodiscard]] static size_t most_held(const StorageSettings& settings);
 
-    /// `names` of the directory. Afterwards every log reads as the journals say, but no power cut must come
-    /// without them.
+    /// `names` of the directory. Afterwards the files of every log are as the journals say, and synced.
     Task<Status> replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names);
-    /// All of that is durable: the journals are not needed any more.
-    Task<Status> sync();
     /// Frees what it knows of one log; false if none is left. Freeing all at once is a long step.
     bool forget_one();
     /// Null: no journal describes it.
@@ -143,6 +141,7 @@ private:
         bool metadata_written = false;
     };
 
+    Task<Status> sync_logs(std::vector<Instance*> all);
     Task<Status> first_pass(size_t index, std::span<const PendingPiece> shared);
     Task<Status> second_pass(size_t index);
     static void note_starts(Instance& log, const JournalEntry& entry);
@@ -195,6 +194,7 @@ private:
                                            std::string_view suffix) const;
 
     Runtime& runtime_;
+    DirectorySync& syncs_;
     FileSystem& files_;
     const std::string directory_;
     const bool guarded_;

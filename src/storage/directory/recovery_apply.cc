@@ -241,9 +241,9 @@ Task<Status> Recovery::finish(Instance& log) {
 Task<Status> Recovery::check_files(Instance& log) {
     if (log.metadata_written) {
         const std::string path = join_path(log.path, kPartitionMetadataFile);
-        CO_TRY_STATUS(co_await sync_file(files_, path, SyncBy::sweep));
+        CO_TRY_STATUS(co_await syncs_.sync_file(path, SyncBy::syncfs));
     }
-    for (auto& [base, file] : log.files) CO_TRY_STATUS(co_await file.check());
+    for (auto& [base, file] : log.files) CO_TRY_STATUS(co_await file.check(syncs_));
     log.files.clear();
     co_return Status();
 }

@@ -68,11 +68,10 @@ Task<Status> ReplayedFile::resize(uint64_t size) {
     co_return Status();
 }
 
-Task<Status> ReplayedFile::check() {
+Task<Status> ReplayedFile::check(DirectorySync& syncs) {
     unlink();
-    if (file_ == nullptr) co_return co_await sync_file(files_, path_, SyncBy::sweep);
-    const auto arrived = co_await file_->check();
-    if (!arrived) co_return std::unexpected(arrived.error());
+    if (file_ == nullptr) co_return co_await syncs.sync_file(path_, SyncBy::syncfs);
+    CO_TRY_STATUS(co_await syncs.sync_file(*file_, SyncBy::syncfs));
     close();
     co_return Status();
 }

@@ -16,6 +16,7 @@
 #include <string>
 
 #include "ottla/file.h"
+#include "storage/segment/directory_sync.h"
 
 namespace ottla::storage {
 
@@ -49,7 +50,7 @@ public:
     Task<Status> end_at(uint64_t size);
 
     /// After the sweep.
-    Task<Status> check();
+    Task<Status> check(DirectorySync& syncs);
 
 private:
     void on_shortage() override { close(); }

@@ -35,7 +35,6 @@ Task<Status> ShardDirectory::open() {
 
 Task<Status> ShardDirectory::begin_writing() {
     if (context_.error()) co_return std::unexpected(*context_.error());
-    context_.note_recovered();
     const Status opened = co_await context_.journal().open();
     const bool full = !opened && opened.error().code == ErrorCode::no_space;
     if (!opened && !full) co_return opened;

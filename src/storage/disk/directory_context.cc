@@ -12,9 +12,10 @@ DirectoryContext::DirectoryContext(ShardResources shard,
     : shard_(std::move(shard)),
       served_(std::move(served)),
       listener_(listener),
+      syncs_(files(), served_.sync_state, settings().faults, this),
       journal_(runtime(),
                files(),
-               {served_.path, served_.directory_id, shard_.shared_writers},
+               {served_.path, served_.directory_id, syncs_, shard_.shared_writers},
                settings(),
                listener,
                direct_writes),
@@ -50,7 +51,7 @@ Task<Status> DirectoryContext::sync_entries() {
             continue;
         }
         ++syncs_started_;
-        const Status synced = co_await files().sync_directory(path());
+        const Status synced = co_await syncs_.sync_folder(path());
         if (!synced) fail_with(synced.error());
         ++syncs_ended_;
         CHECK(syncs_ended_ == syncs_started_, "one shared sync runs at a time");
@@ -66,9 +67,7 @@ void DirectoryContext::on_shortage() {
 
 Task<> DirectoryContext::shed_files() {
     const Gate::Pass pass = shedding_.enter();
-    if (!pass) co_return;
-    const Status shed = co_await open_files_.shed(runtime());
-    if (!shed) fail_with(shed.error());
+    if (pass) co_await open_files_.shed(runtime(), syncs_);
 }
 
 Task<bool> DirectoryContext::rest(Duration span) {
@@ -86,11 +85,6 @@ Task<bool> DirectoryContext::rest(Duration span, Event& sooner) {
     auto early = sooner.wait();
     co_await when_any(sleep, leaving, early);
     co_return !is_ending();
-}
-
-void DirectoryContext::note_recovered() {
-    is_recovered_ = true;
-    for (const Damage& damage : std::exchange(suspected_damage_, {})) report(damage);
 }
 
 void DirectoryContext::report(const Damage& damage) {

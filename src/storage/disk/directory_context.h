@@ -10,8 +10,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "ottla/ports.h"
 #include "ottla/sync.h"
@@ -47,7 +45,7 @@ protected:
     ~DirectoryListener() = default;
 };
 
-class DirectoryContext final : private ShortageObserver {
+class DirectoryContext final : private ShortageObserver, private DirectorySync::Listener {
 public:
     DirectoryContext(ShardResources shard,
                      ServedDirectory served,
@@ -67,6 +65,8 @@ public:
     [[nodiscard]] const ServedDirectory& served() const { return served_; }
     [[nodiscard]] const std::string& path() const { return served_.path; }
     [[nodiscard]] DirectoryListener& listener() const { return listener_; }
+    /// A sync that fails takes the directory offline.
+    [[nodiscard]] DirectorySync& syncs() { return syncs_; }
     [[nodiscard]] Journal& journal() { return journal_; }
     [[nodiscard]] bool has_backlog() const {
         return journal_.planner().has_backlog(runtime().now());
@@ -76,9 +76,6 @@ public:
     /// All bulk reads and writes are counted here, so that they are not taken for a slow disk.
     [[nodiscard]] DiskActivity& activity() { return activity_; }
 
-    /// What the replay of the last run's journals has written is synced.
-    [[nodiscard]] bool is_recovered() const { return is_recovered_; }
-    void note_recovered();
     /// Why it is offline.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     void fail_with(const Error& why);
@@ -93,29 +90,26 @@ public:
     [[nodiscard]] Event& capacity_changed() { return capacity_changed_; }
 
     /// Syncs the directory's entries as they are now. Callers that come during one sync share the next.
-    /// A failure takes the directory offline.
     Task<Status> sync_entries();
 
     void report(const Damage& damage);
-    /// If the sync of the replay fails instead, the damage was a lost write-back and is never reported.
-    void report_when_recovered(Damage damage) { suspected_damage_.push_back(std::move(damage)); }
     [[nodiscard]] const DamageCounts& damage_counts() const { return damage_counts_; }
 
 private:
+    void on_sync_failure(const Error& why) override { fail_with(why); }
     void on_shortage() override;
     Task<> shed_files();
 
     const ShardResources shard_;
     const ServedDirectory served_;
     DirectoryListener& listener_;
+    DirectorySync syncs_;
     Journal journal_;
     Codecs codecs_;
     OpenFiles open_files_;
     std::optional<Error> error_;
     DamageCounts damage_counts_;
-    std::vector<Damage> suspected_damage_;
     DiskActivity activity_;
-    bool is_recovered_ = false;
     uint64_t syncs_started_ = 0;
     uint64_t syncs_ended_ = 0;
     Event sync_ended_;

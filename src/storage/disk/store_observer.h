@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "ottla/result.h"
 #include "ottla/types.h"
+#include "storage/segment/directory_sync.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/producer_budget.h"
 
@@ -71,6 +73,7 @@ struct ServedDirectory {
     Uuid generation_id;
     /// It could not be opened. It is offline for this run, and `directory_id` may be zero.
     std::optional<Error> failure;
+    std::shared_ptr<SyncState> sync_state = std::make_shared<SyncState>();
 };
 
 }  // namespace ottla::storage

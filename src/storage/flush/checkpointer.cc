@@ -19,12 +19,6 @@ constexpr size_t kLogsAtOnce = 8;
 /// About as long as the directory sync that a deletion waits for on a slow disk.
 constexpr Duration kBlockedRetryInterval = std::chrono::milliseconds(5);
 
-/// A sync that failed is not tried again, also when it is for want of space.
-Status final_status(Status done) {
-    if (done || done.error().code != ErrorCode::no_space) return done;
-    return fail(ErrorCode::io_error, done.error().detail);
-}
-
 /// A start takes the files of a segment that ends below the recovery point at their word, so that point must not
 /// pass a closed one that is not trimmed and indexed yet.
 Offset end_of_first_unfinished(const SegmentList& segments) {
@@ -96,19 +90,24 @@ Task<Status> Checkpointer::checkpoint(bool all) {
         done = co_await sync_dirty();
         if (done && catalogue_outdated_) done = co_await write_catalogue();
         const bool late = home_.settings().faults.planted("count-flushes-during-sync");
-        if (done) journal.synced_through(late ? journal.progress().effects_done_through : through);
-        if (done) forgotten_through_ = through;
+        if (done) done = release_journal(late ? journal.progress().effects_done_through : through);
     }
     if (!done && done.error().code == ErrorCode::no_space) {
         space_.refused(done.error());
     } else if (!done) {
-        // Whoever asked: after a failed sync the next one proves nothing.
         home_.fail_with(done.error());
     }
     turn_.give_back(1);
     if (done && home_.error()) done = std::unexpected(*home_.error());
     if (done && !flushed) done = flushed;
     co_return done;
+}
+
+Status Checkpointer::release_journal(uint64_t through) {
+    TRY(Intact proof, home_.syncs().prove_intact());
+    home_.journal().synced_through(through, std::move(proof));
+    forgotten_through_ = through;
+    return {};
 }
 
 Task<Status> Checkpointer::flush_all() {
@@ -186,7 +185,7 @@ struct Checkpointer::Unsynced {
 Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     Unsynced found;
     Runtime& runtime = home_.runtime();
-    FileSystem& files = home_.files();
+    DirectorySync& syncs = home_.syncs();
     auto prepare = [this, &instances, &found](size_t i) {
         return prepare_sync(instances[i], found);
     };
@@ -197,18 +196,18 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     // Under a backlog each sync of a file takes long, and its log cannot write directly meanwhile.
     const size_t max_logs = home_.settings().sync_all_above / (home_.has_backlog() ? 16 : 1);
     const bool sweep = found.logs > max_logs && space_.syncs_all_at_once();
-    if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
+    if (sweep) CO_TRY_STATUS(co_await syncs.sync_tree(home_.path()));
     // A planted bug believes the sweep.
     if (!sweep || !home_.settings().faults.planted("believe-sync-all")) {
-        const SyncBy by = sweep ? SyncBy::sweep : SyncBy::each;
+        const SyncBy by = sweep ? SyncBy::syncfs : SyncBy::each;
         auto sync = [this, &instances, by](size_t i) { return sync_log(instances[i], by); };
         auto syncing = fan_out(runtime, instances.size(), kLogsAtOnce, sync);
         CO_TRY_STATUS(co_await std::move(syncing));
     }
     if (sweep) {
-        CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
+        CO_TRY_STATUS(co_await syncs.sync_tree(home_.path()));
     } else if (found.parent) {
-        CO_TRY_STATUS(final_status(co_await files.sync_directory(home_.path())));
+        CO_TRY_STATUS(co_await syncs.sync_folder(home_.path()));
     }
     if (home_.error()) co_return std::unexpected(*home_.error());
     TimeSlice slice(runtime);
@@ -234,11 +233,13 @@ Task<Status> Checkpointer::prepare_sync(uint64_t instance, Unsynced& found) {
 
 Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
     LogFiles* const log = logs_.find(instance);
-    if (log == nullptr || !log->folder().has_unsynced()) co_return Status();
+    // The holder of the queue may be in a sync of its own, whose files no longer count as unsynced.
+    if (log == nullptr || (!log->folder().has_unsynced() && !log->queue().is_taken()))
+        co_return Status();
     CO_TRY_STATUS(co_await log->queue().take());
     const Status synced = co_await log->sync(by);
     log->queue().give_back();
-    co_return final_status(synced);
+    co_return synced;
 }
 
 /// What the journal may forget after this checkpoint. It may be younger than that, so it must not
@@ -262,7 +263,7 @@ Task<Status> Checkpointer::write_catalogue() {
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
     const std::string path = join_path(home_.path(), catalogue_file_name(shard));
-    const Status written = co_await replace_file(home_.files(), path, bytes);
+    const Status written = co_await home_.syncs().replace_file(path, bytes);
     if (!written) catalogue_outdated_ = true;
     if (!written || !durable) co_return written;
     co_return co_await snapshots.write(logs_);

@@ -5,9 +5,9 @@
 //
 // Invariants: one checkpoint at a time; the journal forgets nothing before its effects are synced
 // and a catalogue names every log that it knew about; a catalogue is never there before the journal
-// has all that it says. A sync that failed is final, whatever its reason; a checkpoint that finds
-// no space for its small files is made again with the next one. None is made until `allow`: nothing
-// may replace a catalogue of the previous run before its journals are let go of.
+// has all that it says. A checkpoint that finds no space for its small files is made again with the
+// next one. None is made until `allow`: nothing may replace a catalogue of the previous run before
+// its journals are let go of.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +49,7 @@ private:
     struct Unsynced;
 
     Task<> run();
+    Status release_journal(uint64_t through);
     /// no_space: of some log; the others are flushed.
     Task<Status> flush_all();
     Task<Status> flush_one_of_all(uint64_t instance, Status& all);

@@ -107,9 +107,8 @@ Task<Status> DirectSegment::open() {
     if (!opened) co_return Status();  // The journal takes its batches.
     if (!is_open() || open_->segment != segment) {
         if (!directory.settings().faults.planted("direct-write-before-name")) {
-            Status named = co_await directory.files().sync_directory(log_.identity().path);
-            if (named) named = co_await directory.sync_entries();
-            if (!named) co_return fail(ErrorCode::io_error, named.error().detail);
+            CO_TRY_STATUS(co_await directory.syncs().sync_folder(log_.identity().path));
+            CO_TRY_STATUS(co_await directory.sync_entries());
         }
         open_ = std::make_unique<Open>(segment, directory.open_files());
     }
@@ -123,9 +122,11 @@ Task<Status> DirectSegment::write(std::shared_ptr<File> file, FlushRun run, Chai
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
     open_->burst_bytes += run.size();
-    const bool syncs = !log_.directory().settings().faults.planted("journal-outruns-segment");
-    co_return co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes),
-                                                             syncs);
+    SegmentFile& segment = open_->segment->file();
+    DirectoryContext& directory = log_.directory();
+    if (directory.settings().faults.planted("journal-outruns-segment"))
+        co_return co_await segment.write(run.begin, std::move(bytes));
+    co_return co_await segment.write_synced(directory.syncs(), file, run.begin, std::move(bytes));
 }
 
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {

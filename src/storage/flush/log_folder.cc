@@ -53,18 +53,8 @@ Task<Status> LogFolder::remove_leftovers() {
         found = true;
         CO_TRY_STATUS(co_await remove_file(files, log_.path_of(entry.name)));
     }
-    if (found) CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
+    if (found) CO_TRY_STATUS(co_await log_.directory().syncs().sync_folder(log_.identity().path));
     co_return Status();
-}
-
-/// The replay may have written the segment. Its own check would no longer see the error, and drop the journals.
-Task<Status> LogFolder::sync_loaded(Segment& segment) {
-    const Status synced = co_await segment.file().sync();
-    if (!synced) {
-        log_.directory().fail_with(synced.error());
-        co_return log_.usable();
-    }
-    co_return co_await segment.sync();
 }
 
 /// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
@@ -76,9 +66,10 @@ Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> c
     for (const auto& segment : closed) {
         if (segment->indexes().transactions().empty()) continue;
         with_transactions = true;
-        CO_TRY_STATUS(co_await segment->index_store().save_transactions());
+        CO_TRY_STATUS(co_await segment->index_store().save_transactions(log_.directory().syncs()));
     }
-    if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
+    if (with_transactions)
+        CO_TRY_STATUS(co_await log_.directory().syncs().sync_folder(log_.identity().path));
     for (const auto& segment : closed) {
         CO_TRY_STATUS(co_await segment->write_indexes());
         // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
@@ -89,7 +80,7 @@ Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> c
             CO_TRY(const auto index, co_await files.open(path, options));
             if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
         }
-        CO_TRY_STATUS(co_await sync_loaded(*segment));
+        CO_TRY_STATUS(co_await segment->sync(log_.directory().syncs()));
         // A walk need not choose the index entries that the cleaner did.
         CO_TRY_STATUS(co_await renew_sums(log_, segment));
         log_.release_indexes(*segment);
@@ -149,7 +140,7 @@ Task<Status> LogFolder::replace_epochs(Buffer text) {
     log_.epoch_file().note_new_file(false);
     log_.epoch_file().file_outdated();
     request_sync();
-    return replace_file(log_.directory().files(), log_.path_of(kLeaderEpochFile), std::move(text));
+    return log_.directory().syncs().replace_file(log_.path_of(kLeaderEpochFile), std::move(text));
 }
 
 void LogFolder::begin_syncfs() {
@@ -163,13 +154,8 @@ Task<Status> LogFolder::sync(SyncBy by) {
     if (by == SyncBy::each) begin_syncfs();
     FileSystem& files = log_.directory().files();
     const std::vector<std::string> names = std::exchange(swept_, {});
-    for (const std::string& name : names) {
-        const Status synced = co_await sync_file(files, log_.path_of(name), by);
-        if (synced) continue;
-        // A sync that waits for the lane must not rename an epoch file that this one has left unsynced.
-        if (log_.epoch_file().take_new_file()) log_.epoch_file().file_outdated();
-        co_return synced;
-    }
+    for (const std::string& name : names)
+        CO_TRY_STATUS(co_await log_.directory().syncs().sync_file(log_.path_of(name), by));
     if (log_.epoch_file().take_new_file()) {
         const std::string path = log_.path_of(kLeaderEpochFile);
         const Status renamed = co_await files.rename(path + ".tmp", path);
@@ -191,7 +177,7 @@ Task<Status> LogFolder::sync(SyncBy by) {
     for (const auto& segment : log_.segments()) segment->file().set_names_changed(false);
     if (log_.directory().settings().faults.planted("free-journal-before-names")) co_return Status();
     if (by == SyncBy::each && changed) {
-        CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
+        CO_TRY_STATUS(co_await log_.directory().syncs().sync_folder(log_.identity().path));
     }
     co_return Status();
 }
@@ -203,7 +189,8 @@ Task<Status> LogFolder::sync_segments(SyncBy by) {
     for (size_t i = active_only ? segments.size() - 1 : 0; i < segments.size(); ++i) {
         const std::shared_ptr<Segment> segment = segments[i];
         if (!segment->is_dirty()) continue;
-        auto syncing = by == SyncBy::sweep ? segment->end_syncfs() : segment->sync();
+        DirectorySync& syncs = log_.directory().syncs();
+        auto syncing = by == SyncBy::syncfs ? segment->end_syncfs(syncs) : segment->sync(syncs);
         CO_TRY_STATUS(co_await std::move(syncing));
         log_.release_indexes(*segment);
     }

@@ -39,8 +39,6 @@ public:
     /// Replaces leader-epoch-checkpoint now, not at the next checkpoint.
     Task<Status> replace_epochs(Buffer text);
 
-    /// Syncs a segment while its log is loaded. If the sync of its batches fails, the directory goes offline.
-    Task<Status> sync_loaded(Segment& segment);
     /// Writes and syncs the index files of sealed segments that were scanned.
     Task<Status> finish_recovered(std::vector<std::shared_ptr<Segment>> closed);
     /// A crash may have left files of a compaction, and the folder has not been listed since.

@@ -90,16 +90,13 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     Segment& segment = *effect.segment;
     if (!log_.segments().holds(segment)) co_return Status();  // Truncated again.
     CO_TRY_STATUS(co_await forget_sums(log_, segment));
-    CO_TRY(const std::shared_ptr<File> file, co_await segment.file().open(true));
+    CO_TRY_STATUS(co_await segment.file().open(true));
     CO_TRY(const FileStatus status, co_await files.status(segment.log_path()));
     // Bytes of batches that were appended since go there after this, in the same lane.
     if (status.size <= effect.position) co_return Status();
     CO_TRY_STATUS(co_await segment.file().truncate(effect.position, /*was_served=*/true));
     // If the write-back of later batches fails, a reader must not get the truncated ones from the disk.
-    const auto synced = co_await file->sync();
-    // A failed sync is not retried, even if the disk was full.
-    if (!synced) co_return fail(ErrorCode::io_error, synced.error().detail);
-    co_return Status();
+    co_return co_await segment.file().sync(log_.directory().syncs());
 }
 
 /// `effect.segment` has left the log but may still have files. It is kept for the retry after a full disk.

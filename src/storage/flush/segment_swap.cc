@@ -25,14 +25,15 @@ Task<Status> rename_or_remove(FileSystem& files, std::string from, std::string t
 
 /// The log last: it is what counts.
 Task<Status> rename_segment(
-    FileSystem& files, std::string directory, Offset base, std::string from, std::string to) {
+    DirectorySync& syncs, std::string directory, Offset base, std::string from, std::string to) {
+    FileSystem& files = syncs.files();
     for (const std::string_view suffix : kIndexSuffixes) {
         const std::string name = join_path(directory, offset_file_name(base, suffix));
         CO_TRY_STATUS(co_await rename_or_remove(files, name + from, name + to));
     }
     const std::string name = join_path(directory, offset_file_name(base, kLogSuffix));
     CO_TRY_STATUS(co_await files.rename(name + from, name + to));
-    co_return co_await files.sync_directory(directory);
+    co_return co_await syncs.sync_folder(directory);
 }
 
 Task<Status> remove_segment(FileSystem& files, std::string directory, Offset base) {
@@ -85,10 +86,11 @@ public:
 };
 
 /// Finishes what steps 3 and 4 had to do for one `.log.swap`.
-Task<Status> finish_swap(FileSystem& files,
+Task<Status> finish_swap(DirectorySync& syncs,
                          std::string directory,
                          Offset base,
                          std::vector<Offset> logs) {
+    FileSystem& files = syncs.files();
     Segment swapped(files, directory, base, {}, WallTime{0});
     swapped.file().set_extension(std::string(kSwapSuffix));
     IgnoreBatches nothing;
@@ -100,7 +102,7 @@ Task<Status> finish_swap(FileSystem& files,
             CO_TRY_STATUS(co_await remove_segment(files, directory, old));
         }
     }
-    CO_TRY_STATUS(co_await files.sync_directory(directory));
+    CO_TRY_STATUS(co_await syncs.sync_folder(directory));
     // An index that was renamed before the crash lies in place already.
     for (const std::string_view suffix : kIndexSuffixes) {
         const std::string name = join_path(directory, offset_file_name(base, suffix));
@@ -117,12 +119,13 @@ Task<Status> finish_swap(FileSystem& files,
 
 }  // namespace
 
-Task<Status> swap_segments(FileSystem& files,
+Task<Status> swap_segments(DirectorySync& syncs,
                            std::string directory,
                            std::vector<std::shared_ptr<Segment>> old,
                            std::shared_ptr<Segment> fresh) {
     CHECK(!old.empty() && old.front()->base() == fresh->base(),
           "a cleaned segment takes the name of the first one that it replaces");
+    FileSystem& files = syncs.files();
     const Offset base = fresh->base();
     const std::string cleaned(kCleanedSuffix);
     const std::string swap(kSwapSuffix);
@@ -131,21 +134,22 @@ Task<Status> swap_segments(FileSystem& files,
         const std::string sums = offset_file_name(segment->base(), kSumsSuffix);
         CO_TRY_STATUS(co_await remove_file(files, join_path(directory, sums)));
     }
-    CO_TRY_STATUS(co_await files.sync_directory(directory));
-    CO_TRY_STATUS(co_await rename_segment(files, directory, base, cleaned, swap));
+    CO_TRY_STATUS(co_await syncs.sync_folder(directory));
+    CO_TRY_STATUS(co_await rename_segment(syncs, directory, base, cleaned, swap));
     for (const auto& segment : old) {
         CO_TRY([[maybe_unused]] auto held, co_await segment->file().open(false));
         segment->retire();
         if (segment->base() == base) continue;
         CO_TRY_STATUS(co_await remove_segment(files, directory, segment->base()));
     }
-    CO_TRY_STATUS(co_await files.sync_directory(directory));
-    CO_TRY_STATUS(co_await rename_segment(files, directory, base, swap, ""));
+    CO_TRY_STATUS(co_await syncs.sync_folder(directory));
+    CO_TRY_STATUS(co_await rename_segment(syncs, directory, base, swap, ""));
     fresh->file().set_extension("");
     co_return Status();
 }
 
-Task<Result<bool>> finish_swaps(FileSystem& files, std::string directory) {
+Task<Result<bool>> finish_swaps(DirectorySync& syncs, std::string directory) {
+    FileSystem& files = syncs.files();
     CO_TRY(const auto entries, co_await files.list(directory));
     const Leftovers found = find_leftovers(entries);
     if (found.cleaned.empty() && found.swaps.empty()) co_return false;
@@ -153,7 +157,7 @@ Task<Result<bool>> finish_swaps(FileSystem& files, std::string directory) {
         const std::string log = offset_file_name(base, kLogSuffix) + std::string(kSwapSuffix);
         const bool counts = !found.first_cleaned || base < *found.first_cleaned;
         if (counts && names.contains(log)) {
-            CO_TRY_STATUS(co_await finish_swap(files, directory, base, found.logs));
+            CO_TRY_STATUS(co_await finish_swap(syncs, directory, base, found.logs));
             continue;
         }
         for (const std::string& name : names) {
@@ -164,12 +168,12 @@ Task<Result<bool>> finish_swaps(FileSystem& files, std::string directory) {
         CO_TRY_STATUS(co_await remove_file(
             files, join_path(directory, offset_file_name(base, kOffsetIndexSuffix))));
     }
-    CO_TRY_STATUS(co_await files.sync_directory(directory));
+    CO_TRY_STATUS(co_await syncs.sync_folder(directory));
     // Last: while they are there nothing of their cleaning counts.
     for (const std::string& name : found.cleaned) {
         CO_TRY_STATUS(co_await remove_file(files, join_path(directory, name)));
     }
-    CO_TRY_STATUS(co_await files.sync_directory(directory));
+    CO_TRY_STATUS(co_await syncs.sync_folder(directory));
     co_return true;
 }
 

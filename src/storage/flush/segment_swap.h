@@ -27,11 +27,11 @@ inline constexpr std::string_view kSwapSuffix = ".swap";
 
 /// Steps 2 to 4: `fresh` is a finished, synced `.cleaned` segment. The old ones go on serving
 /// readers by their open files, and by nothing else.
-Task<Status> swap_segments(FileSystem& files,
+Task<Status> swap_segments(DirectorySync& syncs,
                            std::string directory,
                            std::vector<std::shared_ptr<Segment>> old,
                            std::shared_ptr<Segment> fresh);
 /// What a crash left of it, at a start. True if anything had to be done.
-Task<Result<bool>> finish_swaps(FileSystem& files, std::string directory);
+Task<Result<bool>> finish_swaps(DirectorySync& syncs, std::string directory);
 
 }  // namespace ottla::storage

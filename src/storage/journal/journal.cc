@@ -10,7 +10,6 @@
 
 namespace ottla::storage {
 namespace {
-constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself = true};
 
 // These are parts of the journal's limit.
 /// A checkpoint begins here, so that it ends before appends have to wait.
@@ -49,13 +48,17 @@ Journal::Journal(Runtime& runtime,
       settings_(settings),
       listener_(listener),
       direct_(direct),
-      files_(runtime, files, identity_.directory, settings),
+      files_(runtime, identity_.syncs, identity_.directory, settings),
       progress_{.journal_id = runtime.random()},
       chunks_(runtime, files, settings, listener),
       planner_(settings),
       pending_file_(
           files, join_path(identity_.directory, pending_file_name(runtime.shard())), settings),
-      shared_commits_(runtime, identity_.shared_writers, identity_.directory, progress_.journal_id),
+      shared_commits_(runtime,
+                      identity_.shared_writers,
+                      identity_.directory,
+                      identity_.syncs.state(),
+                      progress_.journal_id),
       relaxed_copy_(runtime, settings, progress_.journal_id, *this, pending_file_),
       shared_copy_(runtime, settings, progress_.journal_id, *this, shared_commits_),
       wake_(runtime),
@@ -83,9 +86,10 @@ Task<Status> Journal::close() {
     co_await shared_copy_.stop();
     co_await files_.stop();
     if (error_) co_return std::unexpected(*error_);
+    CO_TRY(Intact proof, identity_.syncs.prove_intact());
     // Whatever of the files a crash leaves from here on, replay will not take it.
-    CO_TRY_STATUS(co_await retire_journal(file_system_, identity_.directory, runtime_.shard(),
-                                          progress_.journal_id));
+    CO_TRY_STATUS(co_await retire_journal(identity_.syncs, identity_.directory, runtime_.shard(),
+                                          progress_.journal_id, std::move(proof)));
     CO_TRY_STATUS(co_await pending_file_.remove());
     co_return co_await files_.remove_all();
 }
@@ -275,7 +279,7 @@ void Journal::advance_done() {
     }
 }
 
-void Journal::synced_through(uint64_t group) {
+void Journal::synced_through(uint64_t group, Intact /*proof*/) {
     synced_through_ = std::max(synced_through_, group);
     while (!direct_groups_.empty() && direct_groups_.front().first <= synced_through_) {
         direct_bytes_ -= direct_groups_.front().second;
@@ -464,10 +468,8 @@ void Journal::report_stall(const Error& why) {
 Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
     CO_TRY(File * file, co_await files_.file_for(group.file_sequence, group.sequence,
                                                  group.file_position + blocks.size()));
-    auto done = co_await file->write(group.file_position, blocks, kSyncedWrite);
-    if (!done && settings_.faults.planted("retry-failed-sync")) done = co_await file->sync();
-    CO_TRY_STATUS(done);
-    co_return Status();
+    co_return co_await identity_.syncs.write_synced(*file, group.file_position, blocks,
+                                                    DirectorySync::Scope::these_bytes);
 }
 
 Task<Status> Journal::wait_durable(uint64_t group) {

@@ -15,8 +15,7 @@
 // No space: DiskRoom admits appends only where this cannot happen, but others may take the disk. A
 // group that the disk refused before its sync is simply not durable, so it is written again, the
 // same bytes at the same place (a replay that finds half of them finds a torn tail), until there is
-// space; the listener tells the waiters of what is in doubt each time. A sync that fails, for
-// whatever reason, is never repeated: the journal is dead.
+// space; the listener tells the waiters of what is in doubt each time.
 #pragma once
 
 #include <cstdint>
@@ -62,6 +61,7 @@ protected:
 struct JournalIdentity {
     std::string directory;
     Uuid directory_id;
+    DirectorySync& syncs;
     SharedWriters& shared_writers;
 };
 
@@ -163,7 +163,7 @@ public:
     /// An effect of the group is done (or will never be: the batch was truncated, the log deleted).
     void effect_done(JournalGroup& group);
     /// The effects up to `group` are synced: replay may start behind it.
-    void synced_through(uint64_t group);
+    void synced_through(uint64_t group, Intact proof);
     /// Gives up all memory that is not waiting for the disk.
     void trim();
 

@@ -42,11 +42,12 @@ Chain zero_blocks(uint64_t bytes) {
 }
 
 JournalFiles::JournalFiles(Runtime& runtime,
-                           FileSystem& files,
+                           DirectorySync& syncs,
                            std::string directory,
                            const StorageSettings& settings)
     : runtime_(runtime),
-      files_(files),
+      syncs_(syncs),
+      files_(syncs.files()),
       directory_(std::move(directory)),
       settings_(settings),
       gate_(runtime) {}
@@ -141,8 +142,8 @@ Task<Result<std::unique_ptr<JournalFiles::Slot>>> JournalFiles::make_slot(uint64
 Task<Status> JournalFiles::fill_slot(Slot& slot, bool zeroed) {
     CO_TRY_STATUS(co_await slot.file->allocate(0, slot.bytes));
     if (zeroed) CO_TRY_STATUS(co_await write_zeros(slot));
-    CO_TRY([[maybe_unused]] size_t synced, co_await slot.file->sync());
-    co_return co_await files_.sync_directory(directory_);
+    CO_TRY_STATUS(co_await syncs_.sync_file(*slot.file));
+    co_return co_await syncs_.sync_folder(directory_);
 }
 
 /// Through a descriptor of the bulk lane, in pieces, so that the journal's own thread stays free; and no faster

@@ -24,6 +24,7 @@
 #include "ottla/file.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
+#include "storage/segment/directory_sync.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
@@ -35,7 +36,7 @@ Chain zero_blocks(uint64_t bytes);
 class JournalFiles {
 public:
     JournalFiles(Runtime& runtime,
-                 FileSystem& files,
+                 DirectorySync& syncs,
                  std::string directory,
                  const StorageSettings& settings);
 
@@ -98,6 +99,7 @@ private:
     [[nodiscard]] Slot* current() { return live_.empty() ? nullptr : live_.back().get(); }
 
     Runtime& runtime_;
+    DirectorySync& syncs_;
     FileSystem& files_;
     const std::string directory_;
     const StorageSettings& settings_;

@@ -503,7 +503,8 @@ Task<Status> GroupReader::read_ahead() {
     co_return Status();
 }
 
-Task<Status> sync_newest_group(FileSystem& files, JournalChain chain) {
+Task<Status> sync_newest_group(DirectorySync& syncs, JournalChain chain) {
+    FileSystem& files = syncs.files();
     if (chain.groups.empty()) co_return Status();
     const ReplayGroup newest = chain.groups.back();
     const std::string path = chain.paths[newest.file];
@@ -517,15 +518,16 @@ Task<Status> sync_newest_group(FileSystem& files, JournalChain chain) {
     CO_TRY(const auto file, co_await files.open(path, options));
     Chain same(bytes);
     CO_TRY([[maybe_unused]] size_t written, co_await file->write(newest.position, std::move(same)));
-    co_return co_await sync_anew(*file, status.size);
+    co_return co_await syncs.resize_and_sync(*file, status.size);
 }
 
-Task<Status> retire_journal(FileSystem& files,
+Task<Status> retire_journal(DirectorySync& syncs,
                             std::string directory,
                             ShardIndex shard,
-                            uint64_t journal_id) {
+                            uint64_t journal_id,
+                            Intact /*proof*/) {
     Buffer text = Buffer::copy_of(fmt::format("{:016x}\n", journal_id));
-    co_return co_await replace_file(files, retired_path(directory, shard), text);
+    co_return co_await syncs.replace_file(retired_path(directory, shard), text);
 }
 
 Task<Status> remove_retired_markers(FileSystem& files, std::string directory) {

@@ -23,6 +23,7 @@
 #include "ottla/result.h"
 #include "ottla/task.h"
 #include "storage/journal/journal_format.h"
+#include "storage/segment/directory_sync.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
@@ -104,13 +105,14 @@ private:
 /// Before anything of `chain` is applied: its newest group may be in the page cache only, if the
 /// process was killed before its sync or that sync failed, and what was applied once must be found
 /// again by the next replay.
-Task<Status> sync_newest_group(FileSystem& files, JournalChain chain);
+Task<Status> sync_newest_group(DirectorySync& syncs, JournalChain chain);
 
 /// Durable: from now on the journal counts as applied, whatever of its files a crash leaves.
-Task<Status> retire_journal(FileSystem& files,
+Task<Status> retire_journal(DirectorySync& syncs,
                             std::string directory,
                             ShardIndex shard,
-                            uint64_t journal_id);
+                            uint64_t journal_id,
+                            Intact proof);
 /// Removes retired markers; their files are gone, durably.
 Task<Status> remove_retired_markers(FileSystem& files, std::string directory);
 

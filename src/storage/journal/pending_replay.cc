@@ -29,10 +29,10 @@ std::pair<uint64_t, size_t> end_of(const std::vector<PendingPiece>& pieces) {
             pieces.back().header.offset + pieces.back().entries().size()};
 }
 
-Task<Result<std::vector<PendingPiece>>> recover_pending_file(FileSystem& files,
+Task<Result<std::vector<PendingPiece>>> recover_pending_file(DirectorySync& syncs,
                                                              const JournalChain& chain) {
     if (chain.pending_path.empty()) co_return std::vector<PendingPiece>();
-    CO_TRY(auto file, co_await files.open(chain.pending_path, {.write = true}));
+    CO_TRY(auto file, co_await syncs.files().open(chain.pending_path, {.write = true}));
     const size_t size = std::min<uint64_t>(file->opened_size(), kMaxPendingFileBytes);
     if (size == 0) co_return std::vector<PendingPiece>();
     const BlockRef block = make_block(size);
@@ -43,22 +43,22 @@ Task<Result<std::vector<PendingPiece>>> recover_pending_file(FileSystem& files,
     // Written again, because a failed write-back may have left them in the page cache only.
     for (const PendingPiece& piece : pieces)
         CO_TRY_STATUS(co_await file->write(piece.position, piece.bytes));
-    CO_TRY_STATUS(co_await sync_anew(*file, file->opened_size()));
+    CO_TRY_STATUS(co_await syncs.resize_and_sync(*file, file->opened_size()));
     file.reset();
-    CO_TRY_STATUS(co_await files.sync_directory(parent_path(chain.pending_path)));
+    CO_TRY_STATUS(co_await syncs.sync_folder(parent_path(chain.pending_path)));
     co_return pieces;
 }
 
 }  // namespace
 
 Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
-    FileSystem& files, std::string directory, std::span<const JournalChain> chains) {
+    DirectorySync& syncs, std::string directory, std::span<const JournalChain> chains) {
     const auto has_shared = [](const JournalChain& chain) {
         return chain.groups.back().header.version >= kSharedJournalVersion;
     };
     if (std::ranges::none_of(chains, has_shared)) co_return std::vector<PendingPiece>();
     const std::string path = join_path(directory, kSharedCommitFile);
-    const Result<Buffer> bytes = co_await read_file(files, path, kMaxSharedFileBytes);
+    const Result<Buffer> bytes = co_await read_file(syncs.files(), path, kMaxSharedFileBytes);
     if (!bytes && bytes.error().code == ErrorCode::not_found)
         co_return shared_file_error(directory, "the file is missing");
     CO_TRY_STATUS(bytes);
@@ -66,17 +66,18 @@ Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
     Result<SharedContents> contents = parse_shared_file(*bytes);
     if (!contents) co_return shared_file_error(directory, contents.error().detail);
     // The newest commit may be in the page cache only.
-    CO_TRY(const auto file, co_await files.open(path, {.write = true}));
-    CO_TRY_STATUS(co_await file->write_and_sync(contents->newest_position, contents->newest));
+    CO_TRY(const auto file, co_await syncs.files().open(path, {.write = true}));
+    CO_TRY_STATUS(co_await syncs.write_synced(*file, contents->newest_position, contents->newest,
+                                              DirectorySync::Scope::whole_file));
     co_return std::move(contents->pieces);
 }
 
 Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(
-    FileSystem& files, const JournalChain& chain, std::span<const PendingPiece> shared) {
+    DirectorySync& syncs, const JournalChain& chain, std::span<const PendingPiece> shared) {
     auto synced = find_shared_pieces(shared, chain.journal_id, chain.groups.back().header.sequence);
     if (!synced)
         co_return shared_file_error(parent_path(chain.paths.front()), synced.error().detail);
-    CO_TRY(std::vector<PendingPiece> written, co_await recover_pending_file(files, chain));
+    CO_TRY(std::vector<PendingPiece> written, co_await recover_pending_file(syncs, chain));
     co_return std::move(end_of(written) > end_of(*synced) ? written : *synced);
 }
 

@@ -13,14 +13,14 @@
 namespace ottla::storage {
 
 /// The pieces of all journals in the shared commit file of `directory`, if one of `chains` has used it.
-Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(FileSystem& files,
+Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(DirectorySync& syncs,
                                                               std::string directory,
                                                               std::span<const JournalChain> chains);
 
 /// The pieces that continue `chain`, from whichever file has more. They are durable afterwards, since what one replay
 /// has applied, the next must find again.
 Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(
-    FileSystem& files, const JournalChain& chain, std::span<const PendingPiece> shared);
+    DirectorySync& syncs, const JournalChain& chain, std::span<const PendingPiece> shared);
 
 /// Adds them to `chain` as further groups. Of its newest group only the batches of the `torn` logs are added, in
 /// place of their direct writes.

@@ -13,11 +13,13 @@ namespace ottla::storage {
 
 SharedWriter::SharedWriter(Ports ports,
                            std::string path,
+                           std::shared_ptr<SyncState> sync_state,
                            const StorageSettings& settings,
                            Gate& gate)
     : ports_(ports),
       path_(std::move(path)),
       faults_(settings.faults),
+      syncs_(ports.files, std::move(sync_state)),
       ring_bytes_(std::min(settings.shared_commit_file_bytes, kMaxSharedFileBytes) -
                   kJournalBlockBytes),
       file_id_(ports.runtime.random()),
@@ -48,9 +50,9 @@ Task<Status> SharedWriter::create() {
         const Chain piece = zero_blocks(std::min(kZeroPieceBytes, ring_bytes_ - at));
         CO_TRY_STATUS(co_await file->write(kJournalBlockBytes + at, piece));
     }
-    CO_TRY_STATUS(co_await file->sync());
+    CO_TRY_STATUS(co_await syncs_.sync_file(*file));
     if (!faults_.planted("share-before-name"))
-        CO_TRY_STATUS(co_await ports_.files.sync_directory(parent_path(path_)));
+        CO_TRY_STATUS(co_await syncs_.sync_folder(parent_path(path_)));
     file_ = std::move(file);
     co_return Status();
 }
@@ -92,11 +94,15 @@ Task<> SharedWriter::write_commits() {
             std::exchange(next_, {.sequence = sequence + 1, .position = position + blocks.size()}));
         CHECK(next_.position - needed_.front().position <= ring_bytes_,
               "no needed commit is overwritten");
-        const bool syncs = !faults_.planted("share-without-sync");
-        const FileOp::WriteMode mode{.then_sync = syncs, .syncs_only_itself = syncs};
         const Instant began = ports_.runtime.now();
-        const auto written =
-            co_await file_->write(kJournalBlockBytes + position % ring_bytes_, blocks, mode);
+        const uint64_t at = kJournalBlockBytes + position % ring_bytes_;
+        Status written;
+        if (faults_.planted("share-without-sync")) {
+            (void)co_await file_->write(at, blocks);
+        } else {
+            written =
+                co_await syncs_.write_synced(*file_, at, blocks, DirectorySync::Scope::these_bytes);
+        }
         activity_.add_commit(blocks.size(), ports_.runtime.now() - began);
         has_failed_ = !written;
         if (written) durable_through_ = sequence;
@@ -116,10 +122,12 @@ Task<bool> SharedWriter::release(uint64_t journal_id, uint64_t group) {
     co_return true;
 }
 
-SharedWriter& SharedWriters::of(const std::string& directory) {
+SharedWriter& SharedWriters::of(const std::string& directory,
+                                const std::shared_ptr<SyncState>& sync_state) {
     if (const auto found = writers_.find(directory); found != writers_.end()) return found->second;
     return writers_
-        .try_emplace(directory, ports_, join_path(directory, kSharedCommitFile), settings_, gate_)
+        .try_emplace(directory, ports_, join_path(directory, kSharedCommitFile), sync_state,
+                     settings_, gate_)
         .first->second;
 }
 
@@ -134,19 +142,17 @@ Task<> SharedWriters::close() {
 }
 
 Task<bool> SharedCommits::open() {
-    auto open = [this](Runtime&) { return writers_.of(directory_).open(); };
+    auto open = [this](Runtime&) { return writer().open(); };
     co_return co_await call_on(runtime_, writers_.shard(), open);
 }
 
 Task<bool> SharedCommits::write(PendingHeader header, Buffer entries) {
-    auto commit = [&](Runtime&) { return writers_.of(directory_).commit(header, entries); };
+    auto commit = [&](Runtime&) { return writer().commit(header, entries); };
     co_return co_await call_on(runtime_, writers_.shard(), commit);
 }
 
 Task<> SharedCommits::release(uint64_t durable_group) {
-    auto release = [&](Runtime&) {
-        return writers_.of(directory_).release(journal_id_, durable_group);
-    };
+    auto release = [&](Runtime&) { return writer().release(journal_id_, durable_group); };
     (void)co_await call_on(runtime_, writers_.shard(), release);
 }
 

@@ -3,8 +3,7 @@
 // (shared_format.h). It belongs to one shard, and the journals reach it by messages (SharedCommits).
 //
 // Invariants: a commit is written only after the one before is synced, and overwrites nothing that this one calls
-// needed. No failure here is an error: a journal whose piece is refused commits it itself. After a failed commit,
-// every piece is refused.
+// needed. A journal whose piece is refused commits it itself. After a failed commit, every piece is refused.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +18,18 @@
 #include "storage/journal/copy_target.h"
 #include "storage/journal/disk_activity.h"
 #include "storage/journal/shared_format.h"
+#include "storage/segment/directory_sync.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
 
 class SharedWriter {
 public:
-    SharedWriter(Ports ports, std::string path, const StorageSettings& settings, Gate& gate);
+    SharedWriter(Ports ports,
+                 std::string path,
+                 std::shared_ptr<SyncState> sync_state,
+                 const StorageSettings& settings,
+                 Gate& gate);
 
     /// True once the file is durable. It stays until the directory is closed or replayed.
     Task<bool> open();
@@ -53,6 +57,7 @@ private:
     Ports ports_;
     const std::string path_;
     const TestFaults faults_;
+    DirectorySync syncs_;
     const uint64_t ring_bytes_;
     const uint64_t file_id_;
     Gate& gate_;
@@ -75,7 +80,7 @@ public:
         : ports_(ports), shard_(ports.runtime.shard()), settings_(settings), gate_(ports.runtime) {}
 
     [[nodiscard]] ShardIndex shard() const { return shard_; }
-    SharedWriter& of(const std::string& directory);
+    SharedWriter& of(const std::string& directory, const std::shared_ptr<SyncState>& sync_state);
     [[nodiscard]] DiskActivity take_activity(const std::string& directory);
     /// Waits for the running commits. Later pieces are refused.
     Task<> close();
@@ -94,10 +99,12 @@ public:
     SharedCommits(Runtime& runtime,
                   SharedWriters& writers,
                   std::string directory,
+                  std::shared_ptr<SyncState> sync_state,
                   uint64_t journal_id)
         : runtime_(runtime),
           writers_(writers),
           directory_(std::move(directory)),
+          sync_state_(std::move(sync_state)),
           journal_id_(journal_id) {}
 
     [[nodiscard]] bool is_synced() const override { return true; }
@@ -106,9 +113,13 @@ public:
     Task<> release(uint64_t durable_group) override;
 
 private:
+    /// Only on the shard of the writers.
+    SharedWriter& writer() { return writers_.of(directory_, sync_state_); }
+
     Runtime& runtime_;
     SharedWriters& writers_;
     const std::string directory_;
+    const std::shared_ptr<SyncState> sync_state_;
     const uint64_t journal_id_;
 };
 

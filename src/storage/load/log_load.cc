@@ -207,7 +207,7 @@ private:
         if (hurt) {
             // No torn batch: the file was hurt. Nothing is thrown away.
             log_.epochs.loading() = before;
-            report_rebuild(index, *hurt, end.offset);
+            report_rebuild(index, *hurt);
             co_return co_await rebuild(index, true);
         }
         if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
@@ -218,7 +218,7 @@ private:
         damaged_ = end.damage.has_value();
         end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
         // Its indexes are written when its aborted transactions are known too.
-        co_return co_await log_.files.folder().sync_loaded(*log_.segments[index]);
+        co_return co_await log_.segments[index]->sync(log_.directory.syncs());
     }
 
     /// The last batch of the segment before began the newest epoch of `before`. If `next`, which follows it, goes on
@@ -235,12 +235,10 @@ private:
         log_.epochs.set_certain(true);
     }
 
-    /// The records from `offset` on are in doubt.
-    void report_rebuild(size_t index, std::string_view why, Offset offset) {
+    void report_rebuild(size_t index, std::string_view why) {
         const std::string path = log_.segments[index]->log_path();
-        log_.reader.damage().report(
-            offset, {Damage::Kind::index, path, 0,
-                     fmt::format("rebuilding the indexes of {}: {}", path, why)});
+        log_.directory.report({Damage::Kind::index, path, 0,
+                               fmt::format("rebuilding the indexes of {}: {}", path, why)});
     }
 
     /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
@@ -248,8 +246,7 @@ private:
     /// A log that never had a record gets none even in a clean stop (LogLane::finish).
     Task<Status> rebuild_unloadable(size_t index, Error why) {
         const bool may_be_missing = !clean_ || log_.segments[index]->size() == 0;
-        if (!may_be_missing || why.code != ErrorCode::not_found)
-            report_rebuild(index, why.detail, log_.segments[index]->base());
+        if (!may_be_missing || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
         co_return co_await rebuild(index, false);
     }
 
@@ -306,8 +303,8 @@ private:
         const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
         if (!end.damage && fits) co_return Status();
         const size_t last = log_.segments.size() - 1;
-        report_rebuild(last, end.damage ? end.damage->detail : "they do not point to a valid batch",
-                       end.offset);
+        report_rebuild(last,
+                       end.damage ? end.damage->detail : "they do not point to a valid batch");
         co_return co_await rebuild(last, false);
     }
 
@@ -365,7 +362,7 @@ Task<Status> rewrite_topic_id(LoadingLog& log) {
     log.directory.report(
         {Damage::Kind::state, path, 0,
          fmt::format("{} did not contain the id of this topic: rewriting it", path)});
-    co_return co_await replace_file(log.directory.files(), path, text);
+    co_return co_await log.directory.syncs().replace_file(path, text);
 }
 
 /// From the batches: a long walk, but nothing else knows them.
@@ -400,7 +397,8 @@ Task<Status> sort_out_snapshots(LoadingLog& log, std::vector<Offset> found) {
         CO_TRY_STATUS(co_await remove_file(files, log.state.path_of(name)));
     }
     // Before the log grows: a power cut must not bring one back that then seems to fit.
-    if (taken_back) CO_TRY_STATUS(co_await files.sync_directory(log.state.identity().path));
+    if (taken_back)
+        CO_TRY_STATUS(co_await log.directory.syncs().sync_folder(log.state.identity().path));
     co_return Status();
 }
 
@@ -445,7 +443,7 @@ void take_remote_epochs(LeaderEpochs& epochs, std::string_view file, Offset loca
 Task<Status> read_files(LoadingLog& log, FoundLog found) {
     FileSystem& file_system = log.directory.files();
     CO_TRY([[maybe_unused]] const bool finished,
-           co_await finish_swaps(file_system, log.state.identity().path));
+           co_await finish_swaps(log.directory.syncs(), log.state.identity().path));
     CO_TRY(const auto entries, co_await file_system.list(log.state.identity().path));
     const auto files = std::make_shared<const ListedFiles>(sort_files(entries));
     for (const std::string& name : files->leftovers) {
@@ -495,7 +493,6 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
 
 Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_config) {
     LoadingLog log(instance, has_topic_config);
-    log.reader.damage().note_replayed_from(found.recovery_point);
     if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);

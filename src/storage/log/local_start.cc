@@ -37,14 +37,12 @@ Task<Status> write_remote_state(LogInstance& log,
     if (epochs) CO_TRY_STATUS(co_await log.files().folder().replace_epochs(*epochs));
     const std::string path = state.path_of(offset_file_name(offset, kSnapshotSuffix));
     const Result<Buffer> stored = co_await read_file(files, path, snapshot.size());
-    if (!stored || *stored != snapshot) CO_TRY_STATUS(co_await replace_file(files, path, snapshot));
-    Status synced = co_await sync_file(files, path);
-    if (synced) synced = co_await files.sync_directory(state.identity().path);
+    DirectorySync& syncs = log.directory().syncs();
+    if (!stored || *stored != snapshot) CO_TRY_STATUS(co_await syncs.replace_file(path, snapshot));
+    CO_TRY_STATUS(co_await syncs.sync_file(path));
+    CO_TRY_STATUS(co_await syncs.sync_folder(state.identity().path));
     // A new log's folder is otherwise made again by the replay, without these files.
-    if (synced) synced = co_await files.sync_directory(state.identity().log_dir);
-    // A second sync would succeed without the bytes.
-    if (!synced) co_return fail(ErrorCode::io_error, synced.error().detail);
-    co_return Status();
+    co_return co_await syncs.sync_folder(state.identity().log_dir);
 }
 
 Status check_state_write(LogInstance& log, const Status& written) {

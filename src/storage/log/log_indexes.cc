@@ -139,7 +139,7 @@ Task<Result<OffsetIndex::Entry>> LogIndexes::search_start(std::shared_ptr<Segmen
     CO_TRY(const bool right, co_await leads_right(reader_.context().view, flushed, entry));
     if (right) co_return entry;
     // Bytes that are not synced may have been lost on their way to the disk, which says nothing about the index.
-    if (reader_.damage().may_be_lost(entry.offset, entry.offset + 1))
+    if (reader_.damage().may_be_lost(entry.offset + 1))
         co_return OffsetIndex::Entry{segment->base(), 0};
     distrust(segment,
              fmt::format("the index points to byte {} for offset {}, but no matching batch is "

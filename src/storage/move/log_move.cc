@@ -263,10 +263,7 @@ Task<Status> LogMove::sync_copy() {
     CO_TRY_STATUS(co_await own.files().queue().take());
     Status done = co_await own.files().queue().run();
     if (done) done = co_await own.files().folder().write_small_files();
-    if (done) {
-        done = co_await own.files().sync(SyncBy::each);
-        if (!done) done = fail(ErrorCode::io_error, done.error().detail);
-    }
+    if (done) done = co_await own.files().sync(SyncBy::each);
     own.files().queue().give_back();
     if (done) co_return done;
     co_return target_failed(done.error());
@@ -353,11 +350,8 @@ Task<Status> LogMove::finish_files(uint64_t moves) {
         own.files().folder().note_unsynced(std::string(kMovedFile));
     }
     CO_TRY_STATUS(co_await own.files().folder().write_small_files());
-    // A sync that fails is final, also when it is for want of space.
-    Status synced = co_await own.files().sync(SyncBy::each);
-    if (synced) synced = co_await files.sync_directory(own.directory().path());
-    if (!synced) synced = fail(ErrorCode::io_error, synced.error().detail);
-    co_return synced;
+    CO_TRY_STATUS(co_await own.files().sync(SyncBy::each));
+    co_return co_await own.directory().syncs().sync_folder(own.directory().path());
 }
 
 /// There is no way back from the entry on.
@@ -386,7 +380,7 @@ Task<Status> LogMove::take_over() {
         renamed = co_await files.rename(own.state().identity().path, path);
     }
     if (renamed) own.state().take_name(name);
-    if (renamed) renamed = co_await files.sync_directory(own.directory().path());
+    if (renamed) renamed = co_await own.directory().syncs().sync_folder(own.directory().path());
     own.files().queue().give_back();
     if (!renamed) own.directory().fail_with(renamed.error());
     co_return renamed;

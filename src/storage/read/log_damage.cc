@@ -192,29 +192,6 @@ const DamagedRange* LogDamage::find(const SourcePtr& segment, uint64_t position)
     return range == ranges_.end() ? nullptr : &*range;
 }
 
-bool LogDamage::is_unsynced_replay(Offset offset) const {
-    return replayed_from_ && offset >= *replayed_from_ && !directory_.is_recovered();
-}
-
-bool LogDamage::may_be_lost(Offset first, Offset end) const {
-    return is_unsynced_replay(first) || log_.has_unsynced_below(end);
-}
-
-void LogDamage::report(Offset offset, Damage damage) {
-    if (is_unsynced_replay(offset)) {
-        directory_.report_when_recovered(std::move(damage));
-    } else {
-        directory_.report(damage);
-    }
-}
-
-Error LogDamage::error_of(const DamagedRange& range) const {
-    Error error = range.error();
-    if (is_unsynced_replay(range.first) && !log_.is_loading())
-        error.code = ErrorCode::kafka_storage_error;
-    return error;
-}
-
 Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage found) {
     if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
     PieceRules rules;
@@ -228,17 +205,13 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
-    const bool has_capacity = ranges_.size() < kMostNotes;
-    // Walks pass over damage in replayed records. If they failed, real corruption would fail every start.
-    const bool awaits_recovery = has_capacity && is_unsynced_replay(range.first);
     // The range is empty if the next batch has lost its base offset, which no checksum covers.
-    const bool is_unsynced = may_be_lost(range.first, std::max(range.end, range.first + 1));
-    if (!awaits_recovery && !log_.is_loading() && is_unsynced &&
+    if (!log_.is_loading() && may_be_lost(std::max(range.end, range.first + 1)) &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
         co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
     }
-    if (has_capacity) ranges_.push_back(range);
-    report(range.first, {Damage::Kind::batch, range.path, range.position, range.error().detail});
+    if (ranges_.size() < kMostNotes) ranges_.push_back(range);
+    directory_.report({Damage::Kind::batch, range.path, range.position, range.error().detail});
     co_return range;
 }
 

@@ -61,19 +61,13 @@ public:
     [[nodiscard]] Offset behind(Offset offset) const;
 
     /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
-    /// truncated meanwhile. kafka_storage_error: the range `may_be_lost`, and is not one of the replay.
+    /// truncated meanwhile. kafka_storage_error: the range `may_be_lost`.
     Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const SealedSegment& segment, const Error& why);
-    /// Records in [first, end) are not synced yet, so a failed write-back may have lost them, which is no corruption.
+    /// Some records below `end` are not synced yet, so a failed write-back may have lost them, which is no corruption.
     /// Their sync then takes the directory offline, and the journal still has them.
-    [[nodiscard]] bool may_be_lost(Offset first, Offset end) const;
-    /// What a reader of its records gets: `corrupt`, or a retriable error until the replay that wrote them is synced.
-    [[nodiscard]] Error error_of(const DamagedRange& range) const;
-    /// Reports damage at `offset`. Damage in replayed records is reported only after their sync has succeeded.
-    void report(Offset offset, Damage damage);
-    /// A replay may have written the records from `offset` on. They are loaded and served before it has synced them.
-    void note_replayed_from(Offset offset) { replayed_from_ = offset; }
+    [[nodiscard]] bool may_be_lost(Offset end) const { return log_.has_unsynced_below(end); }
     /// The log ends at `end`: no range reaches further.
     void limit(Offset end);
     /// Other batches will lie in `segment` from `position` on.
@@ -82,12 +76,10 @@ public:
 
 private:
     [[nodiscard]] const DamagedRange* find(const SourcePtr& segment, uint64_t position) const;
-    [[nodiscard]] bool is_unsynced_replay(Offset offset) const;
 
     DirectoryContext& directory_;
     const LogView& log_;
     std::vector<DamagedRange> ranges_;
-    std::optional<Offset> replayed_from_;
     /// What was said about files that cannot be read.
     std::set<std::string> unreadable_;
 };

@@ -79,8 +79,6 @@ SegmentFile* trusted_file(const ReadContext& log, const Wanted& wanted) {
     // A disk that has returned a corrupt batch gets no trust.
     if (!wanted.can_send_file || !log.view.usable() || log.directory.damage_counts().batches != 0)
         return nullptr;
-    // A loaded log counts as synced, but until the recovery ends a write-back of replayed bytes can still fail.
-    if (!log.directory.is_recovered()) return nullptr;
     if (wanted.from < log.view.start() || wanted.from >= mappable_end(log, wanted)) return nullptr;
     SegmentFile* const file =
         log.view.segment(log.view.index_of(wanted.from)).source()->local_file();

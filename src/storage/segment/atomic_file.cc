@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "storage/segment/directory_sync.h"
+
 namespace ottla::storage {
 
 std::string parent_path(const std::string& path) {
@@ -12,22 +14,13 @@ std::string parent_path(const std::string& path) {
 }
 
 Task<Status> write_file(FileSystem& files, std::string path, Buffer content) {
-    OpenOptions options;
-    options.write = true;
-    options.create = true;
-    options.truncate = true;
-    CO_TRY(std::unique_ptr<File> file, co_await files.open(path, options));
-    Chain bytes(content);
-    CO_TRY([[maybe_unused]] size_t written, co_await file->write_and_sync(0, std::move(bytes)));
-    co_return Status();
+    DirectorySync syncs(files);
+    co_return co_await syncs.write_file(std::move(path), std::move(content));
 }
 
 Task<Status> replace_file(FileSystem& files, std::string path, Buffer content) {
-    const std::string temporary = path + ".tmp";
-    CO_TRY_STATUS(co_await write_file(files, temporary, content));
-    CO_TRY_STATUS(co_await files.rename(temporary, path));
-    CO_TRY_STATUS(co_await files.sync_directory(parent_path(path)));
-    co_return Status();
+    DirectorySync syncs(files);
+    co_return co_await syncs.replace_file(std::move(path), std::move(content));
 }
 
 Task<Result<Buffer>> read_file(FileSystem& files,
@@ -58,27 +51,6 @@ Task<Status> remove_file(FileSystem& files, std::string path) {
 Task<Status> resize_anew(File& file, uint64_t size) {
     CO_TRY([[maybe_unused]] size_t longer, co_await file.truncate(size + 1));
     CO_TRY([[maybe_unused]] size_t exact, co_await file.truncate(size));
-    co_return Status();
-}
-
-Task<Status> sync_anew(File& file, uint64_t size) {
-    CO_TRY_STATUS(co_await resize_anew(file, size));
-    CO_TRY([[maybe_unused]] size_t synced, co_await file.sync());
-    co_return Status();
-}
-
-Task<Status> sync_file(FileSystem& files, std::string path, SyncBy by) {
-    if (by == SyncBy::sweep) {
-        const Status arrived = co_await files.check(path);
-        if (!arrived && arrived.error().code != ErrorCode::not_found) co_return arrived;
-        co_return Status();
-    }
-    OpenOptions options;
-    options.write = true;
-    const auto file = co_await files.open(path, options);
-    if (!file && file.error().code == ErrorCode::not_found) co_return Status();
-    if (!file) co_return std::unexpected(file.error());
-    CO_TRY([[maybe_unused]] size_t synced, co_await (*file)->sync());
     co_return Status();
 }
 

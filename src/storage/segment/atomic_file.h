@@ -13,9 +13,8 @@
 
 namespace ottla::storage {
 
-/// Durable when it returns. `<path>.tmp` is the temporary name.
+/// These two are DirectorySync's, for files that no journal depends on. Storage itself does not call them.
 Task<Status> replace_file(FileSystem& files, std::string path, Buffer content);
-/// Creates or empties the file, writes and syncs it; its name is the caller's sync_directory.
 Task<Status> write_file(FileSystem& files, std::string path, Buffer content);
 Task<Result<Buffer>> read_file(FileSystem& files,
                                std::string path,
@@ -24,17 +23,8 @@ Task<Result<Buffer>> read_file(FileSystem& files,
 /// not_found is success.
 Task<Status> remove_file(FileSystem& files, std::string path);
 
-/// For recovery: makes `size` durable, and what this process has written. A sync that failed in an
-/// earlier one may have left bytes and size in the page cache only, clean in its eyes (contract 5),
-/// so that no sync carries them: bytes have to be written again, the size has to change.
-Task<Status> sync_anew(File& file, uint64_t size);
-/// The part of sync_anew that comes before its sync.
+/// The part of DirectorySync::resize_and_sync that comes before its sync.
 Task<Status> resize_anew(File& file, uint64_t size);
-/// What makes written files durable: a sync of each, or one sync_all over them, after which each is only
-/// asked whether its bytes arrived (file.h, contract 4).
-enum class SyncBy : uint8_t { each, sweep };
-/// For files that were written without a sync (FileSystem::put), one by one; one that is gone again is fine.
-Task<Status> sync_file(FileSystem& files, std::string path, SyncBy by = SyncBy::each);
 
 /// A flat directory and the files in it; not_found is success.
 Task<Status> remove_log_directory(FileSystem& files, std::string path);

@@ -121,21 +121,24 @@ Task<Status> IndexStore::write_transactions() {
     co_return co_await files_.put(log_.path(kTransactionIndexSuffix), bytes);
 }
 
-Task<Status> IndexStore::save_transactions() {
+Task<Status> IndexStore::save_transactions(DirectorySync& syncs) {
     CO_TRY_STATUS(co_await write_transactions());
     if (transaction_file_) {
-        CO_TRY_STATUS(co_await sync_file(files_, log_.path(kTransactionIndexSuffix)));
+        CO_TRY_STATUS(co_await syncs.sync_file(log_.path(kTransactionIndexSuffix)));
     }
     co_return Status();
 }
 
-Task<Status> IndexStore::sync_indexes(SyncBy by, IndexFiles covered, uint64_t version) {
+Task<Status> IndexStore::sync_indexes(DirectorySync& syncs,
+                                      SyncBy by,
+                                      IndexFiles covered,
+                                      uint64_t version) {
     is_dirty_ = false;
     is_in_doubt_ = true;
-    CO_TRY_STATUS(co_await sync_file(files_, log_.path(kOffsetIndexSuffix), by));
-    CO_TRY_STATUS(co_await sync_file(files_, log_.path(kTimeIndexSuffix), by));
+    CO_TRY_STATUS(co_await syncs.sync_file(log_.path(kOffsetIndexSuffix), by));
+    CO_TRY_STATUS(co_await syncs.sync_file(log_.path(kTimeIndexSuffix), by));
     if (transaction_file_) {
-        CO_TRY_STATUS(co_await sync_file(files_, log_.path(kTransactionIndexSuffix), by));
+        CO_TRY_STATUS(co_await syncs.sync_file(log_.path(kTransactionIndexSuffix), by));
     }
     is_in_doubt_ = false;
     if (version == indexes_.version()) synced_in_files_ = covered;
@@ -147,9 +150,9 @@ void IndexStore::note_indexes_written() {
     swept_indexes_.reset();
 }
 
-Task<Status> IndexStore::sync() {
+Task<Status> IndexStore::sync(DirectorySync& syncs) {
     if (!is_dirty_) co_return Status();
-    co_return co_await sync_indexes(SyncBy::each, in_files_, indexes_.version());
+    co_return co_await sync_indexes(syncs, SyncBy::each, in_files_, indexes_.version());
 }
 
 void IndexStore::begin_syncfs() {
@@ -157,15 +160,15 @@ void IndexStore::begin_syncfs() {
     swept_version_ = indexes_.version();
 }
 
-Task<Status> IndexStore::end_syncfs() {
+Task<Status> IndexStore::end_syncfs(DirectorySync& syncs) {
     if (!swept_indexes_) co_return Status();
     const IndexFiles covered = *std::exchange(swept_indexes_, std::nullopt);
-    co_return co_await sync_indexes(SyncBy::sweep, covered, swept_version_);
+    co_return co_await sync_indexes(syncs, SyncBy::syncfs, covered, swept_version_);
 }
 
 void IndexStore::describe(SegmentEntry& entry, bool is_active) const {
     constexpr size_t kFewEntries = 128;  // 2.5 KB
-    entry.finished = indexes_.is_finished() && !is_dirty_;
+    entry.finished = indexes_.is_finished() && is_synced();
     entry.has_transactions = entry.finished && transaction_file_;
     const size_t entries = std::max({indexes_.offsets().size(), indexes_.times().size(),
                                      indexes_.transactions().entries().size()});

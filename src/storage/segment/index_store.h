@@ -37,14 +37,14 @@ public:
     /// Appends the entries that only memory has, if there are that many.
     Task<Status> save_new_entries(size_t at_least);
     /// Writes and syncs the transaction index alone.
-    Task<Status> save_transactions();
+    Task<Status> save_transactions(DirectorySync& syncs);
 
     [[nodiscard]] bool is_dirty() const { return is_dirty_; }
     [[nodiscard]] bool is_synced() const { return !is_dirty_ && !is_in_doubt_; }
-    Task<Status> sync();
+    Task<Status> sync(DirectorySync& syncs);
     /// The caller syncs the whole file system between these two.
     void begin_syncfs();
-    Task<Status> end_syncfs();
+    Task<Status> end_syncfs(DirectorySync& syncs);
 
     /// Fills in what a catalogue says of the indexes. `is_active`: a few entries are included, so that
     /// the first append after a restart reads no file.
@@ -57,7 +57,10 @@ private:
     Task<Status> write_index_file(std::string_view suffix, uint64_t position, Buffer entries);
     Task<Status> write_transactions();
     void note_indexes_written();
-    Task<Status> sync_indexes(SyncBy by, IndexFiles covered, uint64_t version);
+    Task<Status> sync_indexes(DirectorySync& syncs,
+                              SyncBy by,
+                              IndexFiles covered,
+                              uint64_t version);
     Task<Result<Buffer>> vouched_entries(std::string_view suffix, size_t bytes, uint32_t crc);
 
     FileSystem& files_;

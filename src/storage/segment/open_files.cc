@@ -35,23 +35,18 @@ void KeptFile::update_place() {
 }
 
 void KeptFile::note_dirty() {
-    dirty_since_ = true;
-    if (shedding_) shedding_->is_outdated = true;
+    ++version_;
     if (std::exchange(dirty_, true) || among_ == nullptr || file_ == nullptr) return;
     ++among_->dirty;
     update_place();
 }
 
-void KeptFile::note_synced() {
+void KeptFile::note_synced(uint64_t version) {
+    if (version != version_) return;
     if (!std::exchange(dirty_, false) || among_ == nullptr || file_ == nullptr) return;
     --among_->dirty;
     update_place();
     among_->close_idle(among_->most);
-}
-
-void KeptFile::note_swept() {
-    in_sweep_ = false;
-    if (!dirty_since_) note_synced();
 }
 
 void KeptFile::pin() {
@@ -81,7 +76,7 @@ void OpenFiles::Files::close_idle(size_t keep) {
     }
 }
 
-Task<Status> OpenFiles::shed(Runtime& runtime) {
+Task<> OpenFiles::shed(Runtime& runtime, DirectorySync& syncs) {
     constexpr size_t kShedFiles = 16;
     Files& files = *files_;
     const size_t open_before = files.open;
@@ -95,23 +90,22 @@ Task<Status> OpenFiles::shed(Runtime& runtime) {
         const std::shared_ptr<KeptFile::Shedding> shedding(
             new KeptFile::Shedding{Event(runtime), &oldest});
         oldest.shedding_ = shedding;
-        const auto synced = co_await file->sync();
+        const uint64_t version = oldest.version();
+        const Status synced = co_await syncs.sync_file(*file);
         file.reset();
         shedding->done.notify_all();
         if (KeptFile* const kept = shedding->file) {
             kept->shedding_.reset();
-            if (!synced) kept->has_failed_sync_ = true;
-            if (!kept->has_failed_sync_ && !shedding->is_outdated) kept->note_synced();
+            if (synced) kept->note_synced(version);
         }
-        if (!synced) co_return std::unexpected(synced.error());
+        if (!synced) co_return;
         files.close_idle(keep);
     }
-    if (files.open < open_before) co_return Status();
+    if (files.open < open_before) co_return;
     // The swap that has pinned them may be what waits. Readers then wait for the new segment.
     files.pinned.for_each([](KeptFile& kept) {
         if (kept.file_.use_count() == 1) kept.release();
     });
-    co_return Status();
 }
 
 }  // namespace ottla::storage

@@ -17,6 +17,7 @@
 
 #include "ottla/file.h"
 #include "ottla/sync.h"
+#include "storage/segment/directory_sync.h"
 
 namespace ottla::storage {
 
@@ -35,8 +36,8 @@ public:
     [[nodiscard]] bool is_full() const { return files_->dirty >= files_->most; }
     void close_idle() { files_->close_idle(0); }
     /// Closes some files that are not in use: clean ones, else dirty ones after a sync, else pinned ones.
-    /// It needs no descriptor and no lane, since their holders may be waiting for it. Fails if a sync does.
-    Task<Status> shed(Runtime& runtime);
+    /// It needs no descriptor and no lane, since their holders may be waiting for it.
+    Task<> shed(Runtime& runtime, DirectorySync& syncs);
 
 private:
     friend class KeptFile;
@@ -72,19 +73,13 @@ public:
 
     /// While OpenFiles::shed syncs it, nobody may use it: only one sync would learn of a failed write.
     [[nodiscard]] Event* pending_sync() const { return shedding_ ? &shedding_->done : nullptr; }
-    [[nodiscard]] bool has_failed_sync() const { return has_failed_sync_; }
 
     void note_dirty();
-    void note_synced();
     [[nodiscard]] bool is_dirty() const { return dirty_; }
-    /// A sweep (sync_all) is about to begin, which covers what is dirty.
-    void begin_syncfs() {
-        in_sweep_ = dirty_;
-        dirty_since_ = false;
-    }
-    /// Of one that was covered: it is to be checked, and clean unless somebody wrote meanwhile.
-    [[nodiscard]] bool is_swept() const { return in_sweep_ && dirty_; }
-    void note_swept();
+    /// It changes with every note_dirty.
+    [[nodiscard]] uint64_t version() const { return version_; }
+    /// A sync that began at `version` has succeeded. The file is clean unless it has changed since.
+    void note_synced(uint64_t version);
 
     /// From here on it is closed only by `release`, or in a shortage.
     void pin();
@@ -98,7 +93,6 @@ private:
         Event done;
         /// Null once it is destroyed.
         KeptFile* file = nullptr;
-        bool is_outdated = false;
     };
     /// To the end of the idle ones if it is one of them.
     void update_place();
@@ -106,10 +100,8 @@ private:
     const std::shared_ptr<OpenFiles::Files> among_;
     std::shared_ptr<File> file_;
     std::shared_ptr<Shedding> shedding_;
-    bool has_failed_sync_ = false;
+    uint64_t version_ = 0;
     bool dirty_ = false;
-    bool in_sweep_ = false;
-    bool dirty_since_ = false;
     bool pinned_ = false;
 };
 

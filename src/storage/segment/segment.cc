@@ -93,9 +93,9 @@ Task<Status> Segment::write_indexes() {
     co_return Status();
 }
 
-Task<Status> Segment::sync() {
-    CO_TRY_STATUS(co_await file_.sync());
-    co_return co_await index_store_.sync();
+Task<Status> Segment::sync(DirectorySync& syncs) {
+    CO_TRY_STATUS(co_await file_.sync(syncs));
+    co_return co_await index_store_.sync(syncs);
 }
 
 void Segment::begin_syncfs() {
@@ -103,9 +103,9 @@ void Segment::begin_syncfs() {
     index_store_.begin_syncfs();
 }
 
-Task<Status> Segment::end_syncfs() {
-    CO_TRY_STATUS(co_await file_.end_syncfs());
-    co_return co_await index_store_.end_syncfs();
+Task<Status> Segment::end_syncfs(DirectorySync& syncs) {
+    CO_TRY_STATUS(co_await file_.end_syncfs(syncs));
+    co_return co_await index_store_.end_syncfs(syncs);
 }
 
 void Segment::retire() {

@@ -63,9 +63,9 @@ public:
     Task<Status> write_indexes();
     [[nodiscard]] bool is_dirty() const { return file_.is_dirty() || index_store_.is_dirty(); }
     /// All its files. The caller syncs the directory.
-    Task<Status> sync();
+    Task<Status> sync(DirectorySync& syncs);
     void begin_syncfs();
-    Task<Status> end_syncfs();
+    Task<Status> end_syncfs(DirectorySync& syncs);
     /// Another segment takes its names. It serves its readers from the open file and from memory.
     void retire();
     Task<Status> remove_files();

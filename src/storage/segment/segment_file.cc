@@ -48,7 +48,6 @@ std::string SegmentFile::path(std::string_view suffix) const {
 
 Task<Result<std::shared_ptr<File>>> SegmentFile::open(bool create) {
     while (Event* const synced = file_.pending_sync()) (void)co_await synced->wait();
-    if (file_.has_failed_sync()) co_return fail(ErrorCode::io_error, "failed to sync " + path());
     if (file_.is_open()) co_return file_.use();
     if (gone_) co_return fail(ErrorCode::not_found, path());
     OpenOptions options;
@@ -108,20 +107,20 @@ Task<Status> SegmentFile::write(uint64_t position, Chain bytes) {
     co_return Status();
 }
 
-Task<Status> SegmentFile::write_and_sync(std::shared_ptr<File> direct,
-                                         uint64_t position,
-                                         Chain bytes,
-                                         bool syncs) {
-    const FileOp::WriteMode mode{.then_sync = syncs,
-                                 .syncs_only_itself = syncs && !file_.is_dirty()};
-    const auto written = co_await direct->write(position, std::move(bytes), mode);
-    if (written && syncs) {
-        file_.note_synced();
-        co_return Status();
+Task<Status> SegmentFile::write_synced(DirectorySync& syncs,
+                                       std::shared_ptr<File> direct,
+                                       uint64_t position,
+                                       Chain bytes) {
+    using Scope = DirectorySync::Scope;
+    const Scope scope = file_.is_dirty() ? Scope::whole_file : Scope::these_bytes;
+    const uint64_t version = file_.version();
+    const Status written = co_await syncs.write_synced(*direct, position, std::move(bytes), scope);
+    if (written) {
+        file_.note_synced(version);
+    } else {
+        file_.note_dirty();
     }
-    file_.note_dirty();
-    if (!written) co_return std::unexpected(written.error());
-    co_return Status();
+    co_return written;
 }
 
 Task<Status> SegmentFile::truncate(uint64_t size, bool was_served) {
@@ -175,20 +174,26 @@ void SegmentFile::retire() {
     file_.pin();
 }
 
-Task<Status> SegmentFile::sync() {
+Task<Status> SegmentFile::sync(DirectorySync& syncs) {
     if (!file_.is_dirty()) co_return Status();
     CO_TRY(const std::shared_ptr<File> target, co_await open(true));
-    file_.note_synced();
-    CO_TRY_STATUS(co_await target->sync());
+    const uint64_t version = file_.version();
+    CO_TRY_STATUS(co_await syncs.sync_file(*target));
+    file_.note_synced(version);
     co_return Status();
 }
 
+void SegmentFile::begin_syncfs() {
+    syncfs_version_ = file_.is_dirty() ? std::optional(file_.version()) : std::nullopt;
+}
+
 /// Only the descriptor that wrote is told of a failed write-back.
-Task<Status> SegmentFile::end_syncfs() {
-    if (!file_.is_swept()) co_return Status();
+Task<Status> SegmentFile::end_syncfs(DirectorySync& syncs) {
+    const std::optional<uint64_t> version = std::exchange(syncfs_version_, std::nullopt);
+    if (!version || !file_.is_dirty()) co_return Status();
     CO_TRY(const std::shared_ptr<File> target, co_await open(true));
-    file_.note_swept();
-    CO_TRY_STATUS(co_await target->check());
+    CO_TRY_STATUS(co_await syncs.sync_file(*target, SyncBy::syncfs));
+    file_.note_synced(*version);
     co_return Status();
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,11 +51,10 @@ public:
     Task<Result<Buffer>> read(uint64_t position, size_t length, std::shared_ptr<CrcWalk> walk);
     Task<Status> write(uint64_t position, Chain bytes);
     /// Writes through `direct`, another descriptor of this file. The whole file is durable afterwards.
-    /// `syncs` is false only for a planted bug.
-    Task<Status> write_and_sync(std::shared_ptr<File> direct,
-                                uint64_t position,
-                                Chain bytes,
-                                bool syncs);
+    Task<Status> write_synced(DirectorySync& syncs,
+                              std::shared_ptr<File> direct,
+                              uint64_t position,
+                              Chain bytes);
     /// `was_served`: consumers may have fetched what is cut (File::truncate_mapped).
     Task<Status> truncate(uint64_t size, bool was_served = false);
 
@@ -71,10 +71,10 @@ public:
     void forget_reservation(bool has_tail);
 
     [[nodiscard]] bool is_dirty() const { return file_.is_dirty(); }
-    Task<Status> sync();
+    Task<Status> sync(DirectorySync& syncs);
     /// The caller syncs the whole file system between these two. What changes meanwhile stays dirty.
-    void begin_syncfs() { file_.begin_syncfs(); }
-    Task<Status> end_syncfs();
+    void begin_syncfs();
+    Task<Status> end_syncfs(DirectorySync& syncs);
     /// A file of the segment was created, and its directory has not been synced since.
     [[nodiscard]] bool names_changed() const { return names_changed_; }
     void set_names_changed(bool changed) { names_changed_ = changed; }
@@ -88,6 +88,8 @@ private:
     TrustedBytes trusted_;
     uint64_t reserved_ = 0;
     uint64_t cuts_ = 0;
+    /// The version of the file that the running syncfs covers.
+    std::optional<uint64_t> syncfs_version_;
     bool has_file_ = false;
     bool made_ = false;
     bool has_tail_ = false;

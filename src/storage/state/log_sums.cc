@@ -42,12 +42,12 @@ Task<Status> renew_sums(const LogState& log, std::shared_ptr<Segment> segment) {
     sums->transactions = sum_of(segment->indexes().transactions().bytes().span());
     // Synced: after a power cut the old ones would make the new indexes look corrupt.
     const Buffer bytes = sums_bytes(*sums);
-    co_return co_await write_file(log.directory().files(), sums_path(log, *segment), bytes);
+    co_return co_await log.directory().syncs().write_file(sums_path(log, *segment), bytes);
 }
 
 Task<Status> forget_sums(const LogState& log, const Segment& segment) {
     const Status removed = co_await log.directory().files().unlink(sums_path(log, segment));
-    if (removed) co_return co_await log.directory().files().sync_directory(log.identity().path);
+    if (removed) co_return co_await log.directory().syncs().sync_folder(log.identity().path);
     if (removed.error().code == ErrorCode::not_found) co_return Status();
     co_return removed;
 }

@@ -315,9 +315,9 @@ Task<Status> Cleaning::rewrite(SegmentGroup group) {
         if (!made) written = std::unexpected(made.error());
         if (written) written = co_await fresh->write_indexes();
         const bool synced_first = !directory_.settings().faults.planted("swap-before-sync");
-        if (written && synced_first) written = co_await fresh->sync();
+        if (written && synced_first) written = co_await fresh->sync(directory_.syncs());
         if (written)
-            written = co_await directory_.files().sync_directory(log_.state().identity().path);
+            written = co_await directory_.syncs().sync_folder(log_.state().identity().path);
         if (written) {
             const Status swapped = co_await swap_in(group, fresh);
             if (swapped) co_return Status();
@@ -416,7 +416,7 @@ Task<> Cleaning::write_checksums(Segment& fresh) {
     checksums.transactions = sum_of(fresh.indexes().transactions().bytes().span());
     if (checksums.log_bytes == 0) co_return;
     const std::string path = sums_path(log_.state(), fresh);
-    const Status written = co_await write_file(directory_.files(), path, sums_bytes(checksums));
+    const Status written = co_await directory_.syncs().write_file(path, sums_bytes(checksums));
     if (!written) co_return;
     log_.files().folder().names_changed();
     if (checksums.has_gaps)
@@ -430,7 +430,7 @@ Task<Status> Cleaning::put_in_place(SegmentGroup group, std::shared_ptr<Segment>
     const auto first = held_.begin() + static_cast<ptrdiff_t>(group.first);
     const auto last = held_.begin() + static_cast<ptrdiff_t>(group.last);
     auto swapping =
-        swap_segments(directory_.files(), log_.state().identity().path, {first, last}, fresh);
+        swap_segments(directory_.syncs(), log_.state().identity().path, {first, last}, fresh);
     const Status swapped = co_await std::move(swapping);
     if (!swapped) {
         // Half done: only a start can tell what is where.

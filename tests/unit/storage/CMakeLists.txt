@@ -4,7 +4,8 @@ ottla_tests(directory/meta_properties_test.cc directory/recovery_test.cc journal
     log/log_role_test.cc log/log_soak_test.cc directory/log_store_test.cc)
 ottla_tests(directory/replayed_file_test.cc directory/restart_damage_test.cc directory/restart_test.cc
     state/flush_state_test.cc disk/offset_checkpoint_test.cc log/transactions_test.cc segment/catalogue_test.cc
-    segment/crc_walk_test.cc segment/formats_test.cc segment/leader_epochs_test.cc directory/unsynced_replay_test.cc)
+    segment/crc_walk_test.cc segment/formats_test.cc segment/leader_epochs_test.cc directory/replay_sync_test.cc
+    segment/directory_sync_test.cc)
 ottla_tests(directory/start_test.cc log/crash_test.cc disk/disk_full_test.cc log/log_test.cc
     segment/index_cache_test.cc segment/open_files_test.cc segment/segment_test.cc)
 ottla_tests(flush/log_flush_test.cc segment/producer_state_test.cc segment/transaction_index_test.cc

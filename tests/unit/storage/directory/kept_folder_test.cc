@@ -92,8 +92,9 @@ TEST(KeptFolder, AnInterruptedRemovalLeavesNoLogThatLooksWhole) {
         const std::vector<std::string> values = fill_for_keeping(bench);
         const KeptLog kept = kept_as(KeepReason::deleted);
         ASSERT_TRUE(bench.bench.run(bench.store->set_aside(*bench.find("t"), kept)));
+        DirectorySync syncs(bench.ports().files);
         is_done = sim::try_run(bench.bench.world, bench.ports().runtime,
-                               remove_kept_log(bench.ports().files, kept), seed / 4)
+                               remove_kept_log(syncs, kept), seed / 4)
                       .has_value();
         bench.power_cut();
         ASSERT_NO_FATAL_FAILURE(bench.start());

@@ -51,7 +51,8 @@ Task<Status> replay(FileSystem& files, std::string text, bool ends) {
     }
     file.rest();
     CO_TRY_STATUS(co_await files.sync_all("/data"));
-    co_return co_await file.check();
+    DirectorySync syncs(files);
+    co_return co_await file.check(syncs);
 }
 
 TEST(ReplayedFile, WhatAFailedSyncLeftIsDurableInBytesAndSize) {
@@ -89,7 +90,8 @@ Task<Status> write_many(FileSystem& files, ReplayDescriptors& among, size_t& mos
     CO_TRY_STATUS(co_await files.sync_all("/data"));
     Status told;
     for (auto& one : all) {
-        const Status arrived = co_await one->check();
+        DirectorySync syncs(files);
+        const Status arrived = co_await one->check(syncs);
         if (!arrived) told = arrived;
     }
     EXPECT_EQ(told.has_value(), !lose);

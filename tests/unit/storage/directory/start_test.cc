@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a start after an unclean stop reads, and in which order it serves, syncs and lets go:
-// records are read before what was replayed is synced, and whatever happens until then the journals
-// of the previous run say it again. covers storage/directory/log_directory,
+// records are read before the journals of the previous run are dropped, and whatever happens until
+// then those say it again. covers storage/directory/log_directory,
 // storage/directory/recovery, storage/journal/journal_replay, storage/log/shard_directory
 #include <gtest/gtest.h>
 
@@ -141,16 +141,14 @@ TEST(Start, ASweepThatFailsTakesTheDirectoryOfflineAndLosesNothing) {
     bench.start();
     const Values wanted = append_some(bench, 5, 100);
     bench.power_cut(kNothing);
-    boot_to_read(bench);
     bench.bench.disk().plan({.of_file = false,
                              .file_kind = FileOp::Kind::read,
                              .name_kind = FileSystemOp::Kind::sync_all,
                              .path = kDirectory,
                              .error = ErrorCode::no_space});
-    const Status finished = bench.bench.run(bench.finish_boot());
-    ASSERT_FALSE(finished);
-    EXPECT_EQ(finished.error().code, ErrorCode::io_error) << "it must not be tried again";
-    EXPECT_EQ(bench.values(*bench.find("t")), wanted);
+    const Status booted = bench.bench.run(bench.boot_to_read());
+    ASSERT_FALSE(booted);
+    EXPECT_EQ(booted.error().code, ErrorCode::io_error) << "it must not be tried again";
     bench.power_cut(kNothing);
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t")), wanted);

@@ -32,7 +32,8 @@ struct Ring {
 
     sim::Bench bench{1};
     StorageSettings settings;
-    JournalFiles files{bench.runtime(), bench.files(), "/data", settings};
+    DirectorySync syncs{bench.files()};
+    JournalFiles files{bench.runtime(), syncs, "/data", settings};
 };
 
 TEST(JournalFiles, TheFirstFileIsLeftForAZeroedOneAndZeroedBeforeItsNextUse) {
@@ -75,7 +76,8 @@ TEST(JournalFiles, GroupsAreNotPlannedBeyondTheEndOfAReusedSmallFile) {
     bench.disk().prepare_directory("/data");
     StorageSettings settings;
     settings.journal_file_bytes = 2 * settings.journal_first_file_bytes;
-    JournalFiles files(bench.runtime(), bench.files(), "/data", settings);
+    DirectorySync syncs(bench.files());
+    JournalFiles files(bench.runtime(), syncs, "/data", settings);
     files.may_grow(true);
     ASSERT_TRUE(bench.run(files.open()));
     File* const first = bench.run(files.file_for(1, 1, kDirectAlignment)).value();

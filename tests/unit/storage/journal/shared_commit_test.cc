@@ -110,12 +110,27 @@ TEST(SharedCommits, SurviveAPowerCutAtAnyMomentAlsoAfterTheRingHasWrapped) {
     }
 }
 
-TEST(SharedCommits, AfterAFailedOneTheJournalsCommitWithoutDelay) {
+TEST(SharedCommits, AfterARefusedOneTheJournalsCommitWithoutDelay) {
+    Sharing sharing(3);
+    sharing.write(1000);
+    sharing.bench.disk().plan({.path = Sharing::path(), .error = ErrorCode::no_space});
+    sharing.write(100);
+    EXPECT_LT(sharing.unacknowledged(), 25);
+    sharing.crash();
+    ASSERT_NO_FATAL_FAILURE(sharing.start());
+    sharing.expect_all_acknowledged();
+}
+
+TEST(SharedCommits, AFailedSyncTakesTheDirectoryOfflineOnEveryShard) {
     Sharing sharing(3);
     sharing.write(1000);
     sharing.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = Sharing::path()});
-    sharing.write(100);
-    EXPECT_LT(sharing.unacknowledged(), 25);
+    for (Log* log : sharing.logs)
+        EXPECT_TRUE(sharing.append(*log, std::to_string(log->log_end().value())));
+    sharing.run_for(100ms);
+    for (const Log* log : sharing.logs) EXPECT_TRUE(log->is_offline());
+    ASSERT_FALSE(sharing.failures.empty());
+    EXPECT_TRUE(sharing.failures.front().detail.contains(Sharing::path()));
     sharing.crash();
     ASSERT_NO_FATAL_FAILURE(sharing.start());
     sharing.expect_all_acknowledged();

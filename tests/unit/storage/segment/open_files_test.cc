@@ -58,7 +58,7 @@ TEST(OpenFiles, ADirtyFileStaysOpenUntilItsSync) {
     c.keep(bench.open());
     EXPECT_TRUE(a.is_open() && b.is_open() && c.is_open());
     EXPECT_EQ(among.dirty(), 2U);
-    a.note_synced();
+    a.note_synced(a.version());
     EXPECT_FALSE(c.is_open()) << "the oldest idle one, now that two are enough";
     EXPECT_TRUE(a.is_open());
     EXPECT_FALSE(among.is_full());
@@ -77,16 +77,16 @@ TEST(OpenFiles, WhatIsWrittenDuringASweepStaysDirtyAfterIt) {
     for (KeptFile* file : {&quiet, &busy, &late}) file->keep(bench.open());
     quiet.note_dirty();
     busy.note_dirty();
-    for (KeptFile* file : {&quiet, &busy, &late}) file->begin_syncfs();
+    const uint64_t quiet_version = quiet.version();
+    const uint64_t busy_version = busy.version();
+    const uint64_t late_version = late.version();
     busy.note_dirty();
     late.note_dirty();
-    EXPECT_TRUE(quiet.is_swept() && busy.is_swept());
-    EXPECT_FALSE(late.is_swept()) << "the sweep does not cover it";
-    quiet.note_swept();
-    busy.note_swept();
+    quiet.note_synced(quiet_version);
+    busy.note_synced(busy_version);
+    late.note_synced(late_version);
     EXPECT_FALSE(quiet.is_dirty());
     EXPECT_TRUE(busy.is_dirty() && late.is_dirty());
-    EXPECT_FALSE(quiet.is_swept() || busy.is_swept()) << "it was checked";
 }
 
 TEST(OpenFiles, AFileInUseAndAPinnedOneStayOpen) {

@@ -29,6 +29,7 @@ struct SegmentBench {
     }
 
     sim::Bench bench{3};
+    DirectorySync syncs{bench.files()};
     SegmentLimits limits;
     Codecs codecs;
 };
@@ -84,7 +85,7 @@ TEST(Segment, IndexFilesAreExactAndTheTimeIndexGetsItsFinalEntry) {
     Segment segment = bench.make();
     ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(0, 10, 500))));
     ASSERT_TRUE(bench.bench.run(segment.write_indexes()));
-    ASSERT_TRUE(bench.bench.run(segment.sync()));
+    ASSERT_TRUE(bench.bench.run(segment.sync(bench.syncs)));
     EXPECT_EQ(bench.bench.disk().contents("/data/00000000000000000000.index")->size(), 0U);
     const auto times = bench.bench.disk().contents("/data/00000000000000000000.timeindex");
     ASSERT_EQ(times->size(), 12U);
@@ -225,7 +226,7 @@ TEST(Segment, IndexesAreDroppedOnlyWhenTheirFilesAreSynced) {
     ASSERT_TRUE(bench.bench.run(segment.write_indexes()));
     segment.drop_indexes();
     EXPECT_TRUE(segment.indexes().is_loaded()) << "written, and not synced";
-    ASSERT_TRUE(bench.bench.run(segment.sync()));
+    ASSERT_TRUE(bench.bench.run(segment.sync(bench.syncs)));
     const Buffer offsets = segment.indexes().offsets().bytes();
     const Buffer times = segment.indexes().times().bytes();
     const uint64_t in_file = segment.offset_index_bytes();
@@ -251,7 +252,7 @@ TEST(Segment, WhoeverSeesItsIndexesSeesAbortedTransactionsToo) {
     }
     segment.indexes().add_aborted({ProducerId{7}, Offset{1}, Offset{9}, Offset{10}});
     ASSERT_TRUE(bench.bench.run(segment.write_indexes()));
-    ASSERT_TRUE(bench.bench.run(segment.sync()));
+    ASSERT_TRUE(bench.bench.run(segment.sync(bench.syncs)));
     segment.drop_indexes();
     bench.bench.disk().faults.cache_miss = 1'000'000;
     bench.bench.disk().faults.slow_operation = 1'000'000;
