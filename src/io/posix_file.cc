@@ -12,7 +12,6 @@
 #include <cstring>
 #include <thread>
 
-#include "io/page_cache.h"
 #include "io/posix_error.h"
 #include "io/write_back.h"
 
@@ -89,7 +88,7 @@ public:
             vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
         }
         file.queues_.priority.begin_commit(op.length, began_);
-        file.queues_.ring->add(file.descriptor_, op.position, vectors_, *this);
+        file.queues_.ring->add(file.device(), file.descriptor_, op.position, vectors_, *this);
     }
 
     void completed(int32_t result) override {
@@ -132,8 +131,8 @@ bool PosixFile::lies_within_file(const FileOp& op) {
 
 bool PosixFile::start_on_ring(FileOp& op) {
     const WriteRing* const ring = queues_.ring;
-    if (!op.syncs_only_itself || !direct_ || ring == nullptr || !ring->has_capacity()) return false;
-    if (!lies_within_file(op)) return false;
+    if (!op.syncs_only_itself || !direct_ || ring == nullptr) return false;
+    if (!ring->accepts(device()) || !lies_within_file(op)) return false;
     if (op.bytes.empty() || op.bytes.pieces().size() > kPiecesPerCall) return false;
     op.owner_word = 0;
     new RingWrite(*this, op);
@@ -232,7 +231,7 @@ Result<size_t> PosixFile::read_bytes(const FileOp& op) const {
     const CacheUse use = op.work ? op.work->cache_use : CacheUse::existing;
     if (use == CacheUse::none) return read_disk(op.position, into);
     const bool may_pass = op.length >= kLeastPastCache && is_aligned(op);
-    if (may_pass && is_cached(descriptor_, op.position, op.length) == false) {
+    if (may_pass && cache_ && cache_->contain(op.position, op.length) == false) {
         if (op.work) op.work->came_from_disk = true;
         const ReadSource source =
             use == CacheUse::fill ? ReadSource::disk_through_cache : ReadSource::disk_direct;
@@ -357,7 +356,7 @@ Status PosixFile::write_zeros(uint64_t position, uint64_t length) const {
 }
 
 Result<Buffer> PosixFile::map_cached(uint64_t position, size_t length) {
-    if (is_cached(descriptor_, position, length) != true) return fail(ErrorCode::would_block);
+    if (!cache_ || !cache_->can_send(position, length)) return fail(ErrorCode::would_block);
     std::optional<Buffer> mapped = process_.mapped().map(descriptor_, identity_, position, length);
     if (!mapped) return fail(ErrorCode::would_block);
     return *std::move(mapped);
@@ -365,23 +364,9 @@ Result<Buffer> PosixFile::map_cached(uint64_t position, size_t length) {
 
 Result<size_t> PosixFile::read_cached(uint64_t position, std::span<std::byte> into) {
     CHECK(!direct_, "a direct file has no cache");
-    if (is_cached(descriptor_, position, into.size()) == false) return fail(ErrorCode::would_block);
-    size_t done = 0;
-    while (done < into.size()) {
-        const iovec vector{into.data() + done, into.size() - done};
-        const ssize_t count =
-            ::preadv2(descriptor_, &vector, 1, to_off(position + done), RWF_NOWAIT);
-        if (count > 0) {
-            done += static_cast<size_t>(count);
-        } else if (count == 0) {
-            break;
-        } else if (is_shortage(errno) || is_unsupported(errno)) {
-            return fail(ErrorCode::would_block);
-        } else if (errno != EINTR) {
-            return std::unexpected(file_error("read", path_, errno));
-        }
-    }
-    return done;
+    const std::optional<size_t> count = cache_ ? cache_->read(position, into) : std::nullopt;
+    if (!count) return fail(ErrorCode::would_block);
+    return *count;
 }
 
 }  // namespace ottla::io

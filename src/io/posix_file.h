@@ -15,8 +15,10 @@
 
 
 #include <atomic>
+#include <optional>
 
 #include "io/io_threads.h"
+#include "io/page_cache.h"
 #include "io/process_files.h"
 #include "io/write_ring.h"
 #include "ottla/file.h"
@@ -89,9 +91,10 @@ public:
         uint64_t size = 0;
         bool direct = false;
         bool is_journal = false;
-        bool is_on_overlay = false;
+        FileSystemTraits traits;
         bool stays_dirty = false;
     };
+    /// On an I/O thread.
     PosixFile(Opened opened, std::string path, Queues queues, IoHome& home, ProcessFiles& process)
         : owned_(std::move(opened.descriptor)),
           descriptor_(owned_.get()),
@@ -100,11 +103,13 @@ public:
           opened_size_(opened.size),
           direct_(opened.direct),
           is_journal_(opened.is_journal),
-          is_on_overlay_(opened.is_on_overlay),
+          is_on_overlay_(opened.traits.is_overlay),
           stays_dirty_(opened.stays_dirty),
           queues_(queues),
           home_(home),
-          process_(process) {}
+          process_(process) {
+        if (!opened.direct) cache_.emplace(descriptor_, opened.traits);
+    }
     ~PosixFile() override;
     void start(FileOp& op) override;
     void cancel(Op& op) noexcept override;
@@ -123,6 +128,7 @@ private:
     class RingWrite;
     enum class ReadSource : uint8_t { cache, disk_through_cache, disk_direct };
 
+    [[nodiscard]] dev_t device() const { return identity_.first; }
     /// False: it is for the threads.
     bool start_on_ring(FileOp& op);
     [[nodiscard]] bool lies_within_file(const FileOp& op);
@@ -164,6 +170,8 @@ private:
     const bool stays_dirty_;
     /// The kernel has reported a failed write-back to a write, so it will not tell the next sync.
     std::atomic<bool> has_lost_writes_{false};
+    /// Only for a file that was opened buffered.
+    std::optional<CachedPages> cache_;
     /// As last seen by lies_within_file.
     uint64_t known_size_ = 0;
     Queues queues_;

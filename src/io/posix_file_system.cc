@@ -319,7 +319,7 @@ Status PosixFileSystem::open(FileSystemOp& op) {
                            .size = static_cast<uint64_t>(about.st_size),
                            .direct = direct,
                            .is_journal = options.lane == IoLane::journal,
-                           .is_on_overlay = traits.is_overlay,
+                           .traits = traits,
                            .stays_dirty = options.stays_dirty};
     const PosixFile::Queues queues{lane,
                                    writing,

@@ -38,7 +38,8 @@ int sync_data(int descriptor) {
 
 bool is_shut_down(int descriptor) {
     char none = 0;
-    return ::pread(descriptor, &none, 0, 0) < 0 && errno == EIO;
+    // At an aligned position, btrfs would wait for the lock of a file that is open for direct I/O.
+    return ::pread(descriptor, &none, 0, 1) < 0 && errno == EIO;
 }
 
 int write_back_error(int descriptor) {

@@ -31,15 +31,15 @@ WriteRing::~WriteRing() {
     ::io_uring_queue_exit(&ring_);
 }
 
-void WriteRing::add(int descriptor,
-                    uint64_t position,
-                    std::span<const iovec> pieces,
-                    Write& write) {
+void WriteRing::add(
+    dev_t device, int descriptor, uint64_t position, std::span<const iovec> pieces, Write& write) {
     io_uring_sqe* const entry = ::io_uring_get_sqe(&ring_);
-    CHECK(has_capacity() && entry != nullptr, "the ring has room for every unfinished write");
+    CHECK(accepts(device) && entry != nullptr, "the ring has room for every unfinished write");
     ::io_uring_prep_writev2(entry, descriptor, pieces.data(), static_cast<unsigned>(pieces.size()),
                             position, RWF_DSYNC);
+    ::io_uring_sqe_set_flags(entry, IOSQE_ASYNC);
     ::io_uring_sqe_set_data(entry, &write);
+    device_ = device;
     ++unfinished_;
     unsubmitted_.push_back({entry, &write});
     reactor_.defer(*this);

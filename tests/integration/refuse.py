@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""refuse.py ERRNO CALL[,CALL...] PROGRAM...: runs a program for which the kernel refuses these system calls."""
+"""refuse.py ERRNO CALL[,CALL...] PROGRAM...: runs a program for which the kernel refuses these system calls.
+With the ERRNO 0, they do nothing and return 0."""
 import ctypes
 import errno
 import os
@@ -29,5 +30,5 @@ def refuse(calls, error):
 
 
 if __name__ == "__main__":
-    refuse(sys.argv[2].split(","), getattr(errno, sys.argv[1]))
+    refuse(sys.argv[2].split(","), 0 if sys.argv[1] == "0" else getattr(errno, sys.argv[1]))
     os.execvp(sys.argv[3], sys.argv[3:])

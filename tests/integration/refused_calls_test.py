@@ -83,6 +83,16 @@ class RefusedCalls(unittest.TestCase):
             with self.subTest(calls):
                 self.expect_service(Refused(error, calls))
 
+    def test_a_cached_read_that_returns_nothing_is_not_the_end_of_the_file(self):
+        # Linux 5.10 returns that for some reads with RWF_NOWAIT.
+        with Refused("0", "preadv2") as broker:
+            write(broker, 1)
+            broker.restart("stop")
+            with connect(broker) as client:
+                for partition in range(1, PARTITIONS):
+                    error, _, records = client.fetch("t", partition, 0)
+                    self.assertEqual((error, records[UNASSIGNED:]), (0, SMALL[UNASSIGNED:]))
+
     def test_without_fallocate_records_are_written_once(self):
         # Direct writes allocate their segments ahead. Without the setting, only a busy disk gets them.
         with Refused("EOPNOTSUPP", "fallocate,io_uring_setup", "ottla.direct.write.min.bytes=49152") as broker:

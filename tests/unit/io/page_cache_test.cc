@@ -4,11 +4,14 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include "tests/unit/io/with_backend.h"
 
@@ -35,8 +38,9 @@ public:
     Watcher& operator=(const Watcher&) = delete;
     ~Watcher() { ::close(file_); }
     [[nodiscard]] bool has(size_t position, size_t length) const {
-        const bool told = is_cached(file_, position, length).value();
-        EXPECT_EQ(is_cached(file_, position, length, CacheQuestion::mincore), told);
+        const bool told =
+            CachedPages(file_, file_system_traits(file_)).contain(position, length).value();
+        EXPECT_EQ(CachedPages(file_, {}).contain(position, length), told) << "by mincore";
         return told;
     }
     /// False where files cannot be evicted (tmpfs).
@@ -48,7 +52,8 @@ public:
     [[nodiscard]] bool can_read_without_waiting() const {
         char byte = 0;
         const iovec vector{&byte, 1};
-        return ::preadv2(file_, &vector, 1, 0, RWF_NOWAIT) == 1;
+        return file_system_traits(file_).is_native &&
+               ::preadv2(file_, &vector, 1, 0, RWF_NOWAIT) == 1;
     }
     [[nodiscard]] size_t pages() const {
         size_t count = 0;
@@ -101,6 +106,62 @@ Task<int> asks_without_reading(FileSystem& files, std::string path) {
 }
 
 TEST(PageCache, IsAskedWithoutAReadOrReadahead) { on_a_new_file(asks_without_reading); }
+
+Task<int> reads_nothing_ahead(FileSystem& files, std::string path) {
+    const auto file = co_await written(files, path, pattern(kSize, 0));
+    const Watcher watcher(path);
+    if (!watcher.can_read_without_waiting() || !watcher.evict()) co_return 0;
+    const auto page = static_cast<size_t>(::getpagesize());
+    std::vector<std::byte> into(page);
+    for (size_t at = 0; at < 4 * page; at += page) {
+        if (!file->read_cached(at, into)) (void)co_await read_all(*file, at, page);
+    }
+    EXPECT_EQ(watcher.pages(), 4 * page / kPage);
+    co_return 0;
+}
+
+TEST(PageCache, AShardThatReadsInSequenceStartsNoReadahead) { on_a_new_file(reads_nothing_ahead); }
+
+/// Every mount that keeps access times at all would update this one.
+constexpr std::array<timespec, 2> kLongAgo{{{.tv_sec = 1}, {.tv_nsec = UTIME_OMIT}}};
+
+time_t access_time(const std::string& path) {
+    struct stat about{};
+    EXPECT_EQ(::stat(path.c_str(), &about), 0);
+    return about.st_atime;
+}
+
+Task<int> keeps_the_access_time(FileSystem& files, std::string path) {
+    const auto file = co_await written(files, path, pattern(kSize, 0));
+    EXPECT_EQ(::utimensat(AT_FDCWD, path.c_str(), kLongAgo.data(), 0), 0);
+    std::vector<std::byte> into(kPage);
+    (void)file->read_cached(0, into);
+    (void)file->map_cached(0, kSize);
+    EXPECT_EQ(access_time(path), 1);
+    co_return 0;
+}
+
+TEST(PageCache, AShardUpdatesNoAccessTime) { on_a_new_file(keeps_the_access_time); }
+
+TEST(PageCache, AShardUpdatesNoAccessTimeOfAFileOfAnotherUser) {
+    const TemporaryDirectory directory;
+    const std::string path = directory.file("f");
+    const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    ASSERT_EQ(::write(descriptor, "bytes", 5), 5);
+    ASSERT_EQ(::futimens(descriptor, kLongAgo.data()), 0);
+    // Only for this thread, which also loses root's right to act as any file's owner.
+    constexpr uid_t kNobody = 65534;
+    const auto user = static_cast<uid_t>(::setfsuid(kNobody));
+    CachedPages pages(descriptor, file_system_traits(descriptor));
+    std::array<std::byte, 5> into{};
+    (void)pages.read(0, into);
+    (void)pages.can_send(0, into.size());
+    (void)pages.contain(0, into.size());
+    const bool was_another_user = std::cmp_not_equal(::setfsuid(user), user);
+    ::close(descriptor);
+    if (!was_another_user) GTEST_SKIP() << "only root can act as another user";
+    EXPECT_EQ(access_time(path), 1);
+}
 
 Task<int> passes_the_cache(FileSystem& files, std::string path) {
     const std::string bytes = pattern(kSize + 1000, 3);
