@@ -12,7 +12,11 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+from debian_packages import Release  # noqa: E402
 
 COMPOSE, BUILDX = "5.5.1", "0.34.1"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
@@ -22,28 +26,10 @@ PROGRAMS = ("docker", "dockerd", "docker-proxy", "containerd", "containerd-shim-
 
 
 def unpack_engine(folder):
-    """From the mirror that this machine's apt uses, with package lists of its own."""
-    targets = ["apt-get", "indextargets", "--format", "$(RELEASE) $(REPO_URI)", "Created-By: Packages"]
-    mirror = dict(map(str.split, subprocess.check_output(targets, text=True).splitlines()))["bookworm"]
-    keys = "/usr/share/keyrings/debian-archive-keyring.gpg"
-    (folder / "sources.list").write_text(f"deb [signed-by={keys}] {mirror} trixie main\n")
-    (folder / "lists/partial").mkdir(parents=True)
-    options = {
-        "Dir::Etc::SourceList": folder / "sources.list",
-        "Dir::Etc::SourceParts": "-",
-        "Dir::State::Lists": folder / "lists",
-        "Dir::State::Status": os.devnull,
-        "Dir::Cache": folder,
-        "APT::Sandbox::User": "root",
-    }
-    apt = ["apt-get", "-qq", *(f"-o{name}={value}" for name, value in options.items())]
-    subprocess.run([*apt, "update"], check=True)
-    subprocess.run([*apt, "download", "docker.io", "docker-cli", "containerd"], cwd=folder, check=True)
-    for package in folder.glob("*.deb"):
-        subprocess.run(["dpkg", "-x", package, folder / "files"], check=True)
+    files = Release("trixie", folder).unpack("docker.io", "docker-cli", "containerd")
     (NEW / "bin").mkdir(parents=True)
     for name in PROGRAMS:
-        shutil.copy(next(folder.glob(f"files/usr/*bin/{name}")), NEW / "bin")
+        shutil.copy(next(files.glob(f"usr/*bin/{name}")), NEW / "bin")
 
 
 def install(generation):
