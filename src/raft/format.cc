@@ -156,7 +156,8 @@ Task<Result<bool>> was_served(FileSystem& files, std::string path) {
     CO_TRY(const auto entries, co_await files.list(path));
     for (const DirectoryEntry& entry : entries) {
         const std::string_view name = entry.name;
-        if (name == storage::kCleanShutdownFile || name.starts_with(storage::kGuardFolder))
+        if (name == storage::kCleanShutdownFile || name == storage::kGuardFolder ||
+            name == storage::kHiddenGuardFolder)
             co_return true;
         if (name.ends_with("-offset-checkpoint")) co_return true;
     }

@@ -21,6 +21,7 @@ ottla_module(storage
     UNIT log/log.cc log/log_erase.cc log/log_indexes.cc log/log_instance.cc log/log_search.cc log/log_truncate.cc
         log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
     UNIT directory/interrupted_moves.cc
+    UNIT directory/guard.cc directory/salvage.cc directory/stale_state.cc directory/torn_copy.cc
     UNIT directory/kept_folder.cc
     UNIT move/log_move.cc move/log_moves.cc move/move_count.cc
         upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc

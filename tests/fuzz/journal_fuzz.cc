@@ -75,10 +75,10 @@ Task<Status> put(FileSystem& files, std::string path, std::string text) {
 
 Task<Status> prepare(Ports ports, std::string journal_bytes) {
     CO_TRY_STATUS(co_await ports.files.make_directory(kDirectory));
-    CO_TRY_STATUS(co_await ports.files.make_directory(join_path(kDirectory, kGuardFolder)));
+    CO_TRY_STATUS(co_await ports.files.make_directory(join_path(kDirectory, kHiddenGuardFolder)));
     CO_TRY_STATUS(
         co_await put(ports.files, join_path(kDirectory, kMetaPropertiesFile), to_text(meta())));
-    const std::string name = journal_file_name(ShardIndex{0}, 0);
+    const std::string name = std::string(kHiddenPrefix) + journal_file_name(ShardIndex{0}, 0);
     co_return co_await put(ports.files, join_path(kDirectory, name), std::move(journal_bytes));
 }
 
@@ -96,7 +96,8 @@ void fuzz_journal(std::span<const std::byte> input) {
     bench.disk().prepare_directory("/data");
     CHECK(bench.run(prepare(bench.process.ports(0), journal(input))).has_value(), "there is room");
     if (input.size() % 2 == 1) {
-        const std::string path = join_path(kDirectory, pending_file_name(ShardIndex{0}));
+        const std::string path =
+            StateLocation::hidden(kDirectory).path(pending_file_name(ShardIndex{0}));
         CHECK(bench.run(put(bench.files(), path, pending(input))).has_value(),
               "the disk has space");
     }

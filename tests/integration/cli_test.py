@@ -95,10 +95,10 @@ class Commands(unittest.TestCase):
         with Broker() as broker:
             cli(broker, "produce", "left-behind", stdin=b"one\ntwo\n")
             broker.kill()
-            self.assertTrue(os.path.isdir(os.path.join(broker.data, ".ottla")))
+            self.assertTrue(os.path.isdir(os.path.join(broker.data, "ottla-journal")))
             run(OTTLA, "storage", "close", broker.data)
-            self.assertFalse(os.path.exists(os.path.join(broker.data, ".ottla")))
-            self.assertEqual([n for n in os.listdir(broker.data) if n.startswith(".ottla-journal")], [])
+            self.assertFalse(os.path.exists(os.path.join(broker.data, "ottla-journal")))
+            self.assertEqual([n for n in os.listdir(broker.data) if n.startswith("ottla+")], [])
             broker.start()
             read = cli(broker, "consume", "left-behind", "--from-beginning", "--max-messages", "2").stdout
             self.assertEqual(read, b"one\ntwo\n")
@@ -196,7 +196,7 @@ class Output(unittest.TestCase):
                      f"listeners=PLAINTEXT://127.0.0.1:{free_port()}"]
             process = subprocess.Popen(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", *words])
             try:
-                streams = self.streams_of(process, os.path.join(root, "data", ".ottla"))
+                streams = self.streams_of(process, os.path.join(root, "data", "ottla-journal"))
             finally:
                 process.terminate()
                 self.assertEqual(process.wait(60), 0)

@@ -142,7 +142,7 @@ class DiskFull(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, "ended with 1"):
                 broker.stop()
             broker.wait_for_log("the shutdown was not clean")
-            self.assertTrue(os.path.isdir(os.path.join(broker.data, ".ottla")), "the guard is gone")
+            self.assertTrue(os.path.isdir(os.path.join(broker.data, "ottla-journal")), "the guard is gone")
             os.unlink(thief)
             broker.start()
             self.expect_all(broker, "t")

@@ -40,7 +40,7 @@ def produce_everything(broker):
 def files_of(directory):
     found = sorted(path for path in glob.glob(f"{directory}/**/*", recursive=True, include_hidden=True)
                    if os.path.isfile(path))
-    return [path for path in found if os.path.basename(path) != ".lock"]
+    return [path for path in found if os.path.basename(path) not in (".lock", "ottla-stamp") and "/ottla+" not in path]
 
 
 class Inspect(unittest.TestCase):
@@ -55,7 +55,7 @@ class Inspect(unittest.TestCase):
             self.damaged(broker)
 
     def while_running(self, broker, values):
-        journals = glob.glob(os.path.join(broker.data, ".ottla-journal-*"))
+        journals = glob.glob(os.path.join(broker.data, "ottla-journal/journal-*"))
         entries = [row for path in journals for row in inspect("journal", "--entries", path)[0]]
         appended = [(row["offset"], row["last_offset"]) for row in entries if row["kind"] == "append"]
         self.assertEqual(set(range(len(values))), {at for first, last in appended for at in range(first, last + 1)})
@@ -70,7 +70,7 @@ class Inspect(unittest.TestCase):
                              [0, *(row["last_offset"] + 1 for row in rows)][:len(rows)])
             flushed = rows[-1]["last_offset"] + 1 if rows else 0
         listed = {row["name"]: row["kind"] for row in inspect(broker.data)[0]}
-        self.assertEqual((listed[".ottla"], listed[f"{TOPIC}-0"], listed["meta.properties"]),
+        self.assertEqual((listed["ottla-journal"], listed[f"{TOPIC}-0"], listed["meta.properties"]),
                          ("guard", "log", "checkpoint"))
         for path in files_of(broker.data):
             # What is on its way to another name may be half written, or gone before it is looked at.

@@ -99,7 +99,7 @@ class RefusedCalls(unittest.TestCase):
             write(broker, 400)
             written = io_counter(broker, "wchar")
             # The journal's files are filled with zeros, and their number depends on the disk's speed.
-            zeros = sum(path.stat().st_size for path in pathlib.Path(broker.data).glob(".ottla-journal-*"))
+            zeros = sum(path.stat().st_size for path in pathlib.Path(broker.data).glob("ottla-journal/journal-*"))
             ratio = (written - zeros) / (400 * len(LARGE))
             print(f"without fallocate: {ratio:.2f} bytes written for each byte")
             self.assertLess(ratio, 1.5)

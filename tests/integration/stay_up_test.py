@@ -140,7 +140,7 @@ class SecondDisk(Case):
         self.assertEqual([code == 0 for code in self.produce("t", 2)], [True, False])
 
     def test_a_corrupt_journal(self):
-        self.restart_with_zeros(".ottla-journal*", 3 * 4096)
+        self.restart_with_zeros("ottla-journal/journal*", 3 * 4096)
         self.broker.wait_for_log("is corrupt or missing")
 
     def test_corrupt_meta_properties(self):

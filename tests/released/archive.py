@@ -73,5 +73,14 @@ def find_missing_metadata(directory, keys):
     return f"the metadata log lacks {missing}" if missing else None
 
 
+def state_files(directory, pattern):
+    """The journals, pending files or shared commits of all nodes: in the guard, or hidden as before 0.6.0."""
+    return [*directory.glob(f"*/ottla-journal/{pattern}"), *directory.glob(f"*/.ottla-{pattern}")]
+
+
+def is_in_state_files(directory, pattern, text):
+    return any(text in path.read_bytes() for path in state_files(directory, pattern))
+
+
 def is_only_in_journals(directory, text):
-    return bool(files_with(directory, "*/.ottla-journal-*", text)) and not files_with(directory, "*/*/*.log", text)
+    return is_in_state_files(directory, "journal-*", text) and not files_with(directory, "*/*/*.log", text)

@@ -28,5 +28,8 @@ def write_last(cluster, lines):
 
 
 def is_only_in_pending_file(directory):
-    found = [archive.files_with(directory, pattern, LAST_VALUE) for pattern in ("*/.ottla-journal-*", "*/*/*.log")]
-    return bool(archive.files_with(directory, "*/.ottla-pending-*", LAST_VALUE)) and not any(found)
+    found = [
+        archive.is_in_state_files(directory, "journal-*", LAST_VALUE),
+        archive.files_with(directory, "*/*/*.log", LAST_VALUE),
+    ]
+    return archive.is_in_state_files(directory, "pending-*", LAST_VALUE) and not any(found)

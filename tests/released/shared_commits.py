@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node that is killed while its last records are only in .ottla-commits.
+"""A node that is killed while its last records are only in its shared commits.
 The recording needs strace, which makes the disk slow enough for shards to share their commits."""
 
 import re
@@ -32,7 +32,7 @@ def start_sharing(cluster):
     def attempt():
         for _ in range(20):
             cluster.call("Produce", 9, {"acks": -1, "timeout_ms": 30_000, "topic_data": data})
-        pieces = b"".join(path.read_bytes() for path in cluster.directory.glob("*/.ottla-commits"))
+        pieces = b"".join(path.read_bytes() for path in archive.state_files(cluster.directory, "commits"))
         journals = set(re.findall(rb"OTTLAP01.{8}(.{8})", pieces, re.DOTALL))
         expect(len(journals) == 2, "the shards do not share their commits")
 
@@ -58,7 +58,7 @@ def write(cluster):
 
 def find_flaw(directory):
     found = {path.name for path in archive.files_with(directory, "node-1/**/*", LAST_VALUE)}
-    return None if found == {".ottla-commits"} else f"the last records are in {sorted(found)}"
+    return None if found in ({"commits"}, {".ottla-commits"}) else f"the last records are in {sorted(found)}"
 
 
 def continue_work(cluster, lines):

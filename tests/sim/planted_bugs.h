@@ -230,7 +230,7 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     // A journal shares entries although earlier ones are neither shared nor durable.
     {"share-after-gap", {}, {}},
     // The shared commit file is used before its name is durable.
-    {"share-before-name", {"storage", "points"}, {".ottla-commits: the file is missing"}},
+    {"share-before-name", {"storage", "points"}, {"/commits: the file is missing"}},
     // A shared commit is acknowledged without a sync.
     {"share-without-sync", {"storage", "points"}, {kWrongAfterRestart}},
     // Replay does not verify the direct writes of the newest journal group.

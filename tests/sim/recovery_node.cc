@@ -9,6 +9,7 @@
 
 #include "ottla/broker.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
 #include "tests/sim/bugs.h"
 
 namespace ottla::sim {
@@ -129,7 +130,9 @@ DiskCopy RecoveryNode::copy_disk(bool with_journals) const {
     constexpr std::string_view kRoot = "/data/";
     DiskCopy copy;
     for (const std::string& path : machine_.disk().files()) {
-        if (path.starts_with(kRoot) && (with_journals || !path.contains(".ottla-journal")))
+        const bool is_of_guard =
+            path.contains(storage::kGuardFolder) || path.contains(storage::kBarrierFolder);
+        if (path.starts_with(kRoot) && (with_journals || !is_of_guard))
             copy[path.substr(kRoot.size())] = machine_.disk().contents(path).value_or("");
     }
     return copy;

@@ -108,6 +108,7 @@ private:
         std::map<std::string, std::vector<std::string>> kinds;
         for (const std::string& path : storage_.machine.disk().files()) {
             const std::string kind = kind_of(path.substr(path.rfind('/') + 1));
+            if (path.contains(storage::kBarrierFolder)) continue;  // Only its size is read.
             if (!kind.empty() && !contents(path).empty()) kinds[kind].push_back(path);
         }
         if (kinds.empty()) return {};
@@ -139,7 +140,7 @@ private:
         for (const char* passing : {".tmp", ".cleaned", ".swap", ".deleted"}) {
             if (name.ends_with(passing)) return "";
         }
-        for (const char* shards : {".ottla-journal-", ".ottla-catalogue-", ".ottla-retired-"}) {
+        for (const char* shards : {"journal-", "catalogue-", ".ottla-catalogue-", "retired-"}) {
             if (name.starts_with(shards)) return shards;
         }
         const bool numbered = !name.empty() && name.front() >= '0' && name.front() <= '9';
@@ -154,7 +155,7 @@ private:
             const auto found = storage::parse_shared_file(Buffer::copy_of(contents(flip.path)));
             return !found || flip.position - found->newest_position >= found->newest.size();
         }
-        if (kind == ".ottla-journal-") return !is_newest_group(flip);
+        if (kind == storage::kJournalPrefix) return !is_newest_group(flip);
         if (kind == storage::kTimeIndexSuffix || kind == storage::kTransactionIndexSuffix) {
             return has_sums(flip.path);
         }
@@ -196,10 +197,11 @@ private:
             if (!flip.path.starts_with(directory + "/")) continue;
             Uuid id;
             id.bytes.fill(static_cast<uint8_t>(7 + i));
-            const auto names = run(storage_.world, ports.runtime, ports.files.list(directory));
+            const auto guard = storage::StateLocation::guard(directory);
+            const auto names = run(storage_.world, ports.runtime, ports.files.list(guard.folder));
             if (!names) continue;
             storage::JournalSearch search{
-                .directory = directory, .directory_id = id, .names = *names, .most_held = SIZE_MAX};
+                .location = guard, .directory_id = id, .names = *names, .most_held = SIZE_MAX};
             auto finding = storage::find_journals(ports, std::move(search));
             const auto found = run(storage_.world, ports.runtime, std::move(finding));
             newest = !found || in_newest(*found, flip);

@@ -247,7 +247,8 @@ bool StorageWorld::has_report_of(const std::string& log_path) const {
 bool StorageWorld::names_hurt_directory(const Error& error) const {
     if (!names_damage(error)) return false;
     return std::ranges::any_of(kDirectories, [this](const std::string& directory) {
-        return is_hurt(directory) && damaged->rfind('/') == directory.size();
+        return is_hurt(directory) && (damaged->rfind('/') == directory.size() ||
+                                      is_hurt(storage::StateLocation::guard(directory).folder));
     });
 }
 

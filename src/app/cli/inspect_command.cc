@@ -75,7 +75,9 @@ Status inspect_file(const Inspection& how, const std::string& path) {
 }
 
 std::string_view folder_kind(std::string_view name) {
-    if (name == storage::kGuardFolder) return "guard";
+    if (name == storage::kGuardFolder || name == storage::kBarrierFolder ||
+        name == storage::kHiddenGuardFolder)
+        return "guard";
     const auto log = storage::parse_log_directory(name);
     if (!log) return "folder";
     switch (log->kind) {

@@ -12,8 +12,11 @@ namespace ottla::app {
 
 namespace {
 
-Task<int> close_all(Ports ports, std::vector<std::string> directories) {
-    const Status closed = co_await storage::close_directories(ports, directories);
+Task<int> close_all(Ports ports, std::vector<std::string> directories, bool accepts_loss) {
+    std::vector<std::string> warnings;
+    const Status closed =
+        co_await storage::close_directories(ports, directories, {}, {accepts_loss, &warnings});
+    for (const std::string& line : warnings) notice(line);
     if (!closed) co_return complain(closed.error());
     for (const std::string& directory : directories) print(fmt::format("{}: closed\n", directory));
     co_return 0;
@@ -24,6 +27,7 @@ Task<int> close_all(Ports ports, std::vector<std::string> directories) {
 int storage_command(Arguments arguments) {
     const std::string verb = arguments.word().value_or("");
     if (verb == "orphans") return orphans_command(std::move(arguments));
+    const bool accepts_loss = arguments.flag("--accept-loss");
     std::vector<std::string> directories;
     while (auto word = arguments.word()) directories.push_back(*std::move(word));
     const Status finished = arguments.finish();
@@ -32,7 +36,8 @@ int storage_command(Arguments arguments) {
         return complain({ErrorCode::invalid_argument, std::string(kStorageUsage)});
     }
     io::Backend backend({.shards = 1});
-    return backend.run(close_all(backend.ports(ShardIndex{0}), std::move(directories)));
+    return backend.run(
+        close_all(backend.ports(ShardIndex{0}), std::move(directories), accepts_loss));
 }
 
 }  // namespace ottla::app

@@ -125,7 +125,7 @@ inline constexpr std::string_view kTokenUsage =
     "       ottla token list [--owner USER]... [--show-hmac]\n"
     "       ottla token renew|expire ID [--period-ms N]";
 inline constexpr std::string_view kStorageUsage =
-    "usage: ottla storage close DIR...\n"
+    "usage: ottla storage close DIR... [--accept-loss]\n"
     "       ottla storage orphans [FILE] [--override key=value]... [--dry-run]\n"
     "             [--older-than TIME] [--unknown-topics]";
 inline constexpr std::string_view kRestoreUsage =

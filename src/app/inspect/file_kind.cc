@@ -70,9 +70,16 @@ std::string_view stable_name(std::string_view path) {
     return name;
 }
 
+/// The name that a hidden file, or one that was set aside, would have in the guard.
+static std::string_view state_name(std::string_view name) {
+    if (name.starts_with(storage::kHiddenPrefix)) return name.substr(storage::kHiddenPrefix.size());
+    if (!name.starts_with(storage::kSetAsidePrefix)) return name;
+    return name.substr(name.find('-', storage::kSetAsidePrefix.size()) + 1);
+}
+
 std::optional<FileKind> file_kind_of(std::string_view path) {
     const std::string_view name = stable_name(path);
-    if (storage::parse_journal_file(name)) return FileKind::journal;
+    if (storage::parse_journal_file(state_name(name))) return FileKind::journal;
     if (name == "quorum-state") return FileKind::quorum_state;
     if (text_kind_of(path)) return FileKind::checkpoint;
     for (const auto& [kind, suffix] : kSuffixes) {
@@ -99,8 +106,8 @@ std::optional<TextKind> text_kind_of(std::string_view path) {
     if (name == storage::kPartitionMetadataFile) return TextKind::partition_metadata;
     if (name == storage::kMetaPropertiesFile) return TextKind::meta_properties;
     if (name == storage::kCleanShutdownFile) return TextKind::clean_shutdown;
-    if (name.starts_with(storage::kCataloguePrefix)) return TextKind::catalogue;
-    if (name.starts_with(".ottla-retired-")) return TextKind::retired_journal;
+    if (state_name(name).starts_with(storage::kCataloguePrefix)) return TextKind::catalogue;
+    if (state_name(name).starts_with(storage::kRetiredPrefix)) return TextKind::retired_journal;
     if (name == storage::kMovedFile) return TextKind::moved;
     if (name == ".ottla-incarnation") return TextKind::incarnation;
     if (name == ".ottla-cluster-id") return TextKind::cluster_id;

@@ -181,6 +181,7 @@ Task<Status> format_directories(Ports ports, const broker::NodeFacts& node, Form
                                           std::move(cluster_id), std::move(params.records));
     CO_TRY_STATUS(co_await std::move(formatting));
     CO_TRY_STATUS(co_await directories->format_added({}));
+    for (const std::string& line : directories->take_warnings()) notice(line);
     if (const auto failure = directories->served().back().failure)
         co_return std::unexpected(*failure);
     std::string_view kind =

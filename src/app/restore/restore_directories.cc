@@ -40,8 +40,12 @@ DirectoryRestorer::DirectoryRestorer(FileSystem& files,
 Task<Status> DirectoryRestorer::check_unused() {
     for (const Directory& directory : directories_) {
         CO_TRY(const auto entries, co_await files_.list(directory.path));
-        if (std::ranges::count(entries, kRestoringFile, &DirectoryEntry::name) == 0 &&
-            std::ranges::any_of(entries, storage::tells_of_logs))
+        const auto has = [&entries](std::string_view name) {
+            return std::ranges::count(entries, name, &DirectoryEntry::name) != 0;
+        };
+        // Beside a meta.properties, the marker is a leftover, and the logs are not its own.
+        const bool is_interrupted = has(kRestoringFile) && !has(storage::kMetaPropertiesFile);
+        if (!is_interrupted && std::ranges::any_of(entries, storage::tells_of_logs))
             co_return fail(
                 ErrorCode::already_exists,
                 directory.path + " contains logs; a restore needs empty log directories");
@@ -59,6 +63,12 @@ Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan
     for (size_t i = 0; i < directories_.size(); ++i) {
         directories_[i].id = plan.directory_id(
             node_.id.value(), i < first_data_ ? directories_.size() : i - first_data_);
+        storage::DirectorySync syncs(files_);
+        CO_TRY(const storage::SetAsideWarning warning,
+               co_await storage::discard_stale_state(syncs, directories_[i].path,
+                                                     storage::StaleState::everything,
+                                                     context.store().runtime().wall_time()));
+        if (warning) context.warn(*warning);
         CO_TRY_STATUS(co_await prepare(directories_[i], plan));
         paths.push_back(directories_[i].path);
     }

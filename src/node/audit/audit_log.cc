@@ -11,6 +11,7 @@
 #include "controller/topic_names.h"
 #include "node/audit/audit_topic.h"
 #include "ottla/log.h"
+#include "storage/segment/file_names.h"
 
 namespace ottla::node {
 
@@ -76,8 +77,9 @@ Task<Status> AuditLog::start(std::string directory) {
     std::unique_ptr<audit::Sink> sink;
     if (const std::string topic = settings.text(setting::kOttlaAuditTopic); !topic.empty()) {
         destination_ = "topic " + topic;
-        sink = std::make_unique<AuditTopic>(first_.services(), produce_, topic,
-                                            directory + "/.ottla-audit-outbox");
+        sink =
+            std::make_unique<AuditTopic>(first_.services(), produce_, topic,
+                                         storage::join_path(directory, storage::kAuditOutboxFile));
     } else {
         destination_ = settings.text(setting::kOttlaAuditFile);
         audit::FileOptions options{

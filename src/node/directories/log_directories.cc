@@ -346,6 +346,13 @@ std::vector<std::string> LogDirectories::damage() const {
     return lines;
 }
 
+std::vector<std::string> LogDirectories::take_warnings() {
+    std::vector<std::string> lines;
+    for (const auto& one : directories_)
+        std::ranges::move(one->take_warnings(), std::back_inserter(lines));
+    return lines;
+}
+
 Task<Status> LogDirectories::close(std::vector<std::vector<storage::LogCheckpoint>> checkpoints,
                                    BrokerEpoch broker_epoch,
                                    std::optional<storage::MetadataEnd> metadata) {

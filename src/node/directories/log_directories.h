@@ -75,6 +75,8 @@ public:
     }
     /// What was wrong with small files, a line each.
     [[nodiscard]] std::vector<std::string> damage() const;
+    /// What was set aside since the last call, a line each.
+    std::vector<std::string> take_warnings();
     /// Clean stop: `checkpoints` of all shards, one entry a directory in the order of served().
     /// `metadata`: where the metadata log was closed, if it was.
     Task<Status> close(std::vector<std::vector<storage::LogCheckpoint>> checkpoints,

@@ -63,6 +63,7 @@ Task<Result<Checkpoints>> close_store(broker::Shard& shard,
 
 Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSetup& setup) {
     CO_TRY(directories_, co_await LogDirectories::open(lifecycle_.ports(), config_, settings));
+    log_warnings();
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup.beginning == raft::Beginning::alone &&
         !config_.settings.flag(setting::kOttlaAllowNewCluster)) {
@@ -95,6 +96,7 @@ Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSe
         cluster = *learned;
     }
     CO_TRY_STATUS(co_await directories_->format(setup.beginning, std::move(cluster)));
+    log_warnings();
     // Shard 0 serves metrics already, which have the cluster id.
     auto setting = set_cluster_id(config_, directories_->identity().cluster_id);
     co_return co_await run_on(lifecycle_.runtime(), ShardIndex{0}, std::move(setting));
@@ -114,6 +116,7 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
     }
     for (const std::string& line : *formatted) lifecycle_.log().write(LogLevel::info, line);
     CO_TRY_STATUS(co_await directories_->replay_and_serve());
+    log_warnings();
     for (const std::string& line : directories_->damage()) {
         lifecycle_.log().write(LogLevel::warning, "corruption detected: " + line);
     }
@@ -130,6 +133,11 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
             lifecycle_.runtime().spawn(restart_when_space_is_freed(lifecycle_, {one.path}));
     }
     co_return Status();
+}
+
+void NodeStorage::log_warnings() {
+    for (const std::string& line : directories_->take_warnings())
+        lifecycle_.log().write(LogLevel::warning, line);
 }
 
 std::string NodeStorage::metadata_directory() const {
@@ -163,6 +171,7 @@ Task<Status> NodeStorage::finish_recovery_of(size_t index) {
         co_await lifecycle_.sleep_for(kFullDiskInterval);
         finished = co_await directories_->finish_recovery(index);
     }
+    log_warnings();
     CO_TRY_STATUS(finished);
     for (uint32_t i = 0; i < config_.shard_count; ++i) {
         auto work = [path](broker::Shard& there) { return begin_writing(there, path); };

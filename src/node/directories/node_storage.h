@@ -57,6 +57,7 @@ public:
     void directory_lost(const std::string& log_dir, const Error& why) override;
 
 private:
+    void log_warnings();
     Task<> finish_recovery_in_background();
     Task<> finish_recovery();
     Task<Status> finish_recovery_of(size_t index);

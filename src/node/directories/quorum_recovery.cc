@@ -300,6 +300,9 @@ Task<Status> QuorumRecovery::execute() {
         const uint64_t low = ports_.runtime.random();
         const storage::MetaProperties meta{cluster_id_, node_.id, make_uuid(high, low)};
         CO_TRY_STATUS(co_await files.sync_directory(storage::parent_path(path)));
+        storage::DirectorySync syncs(files);
+        CO_TRY_STATUS(co_await storage::discard_stale_state(
+            syncs, path, storage::StaleState::everything, ports_.runtime.wall_time()));
         CO_TRY_STATUS(co_await storage::replace_file(
             files, join_path(path, storage::kMetaPropertiesFile), Buffer::copy_of(to_text(meta))));
     }

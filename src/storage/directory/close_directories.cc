@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "storage/directory/interrupted_moves.h"
 #include "storage/directory/log_directory.h"
@@ -15,11 +16,19 @@ namespace {
 
 struct Opened {
     std::unique_ptr<LogDirectory> directory;
-    /// As it was before the replay.
+    /// -1 unless it had been closed cleanly before.
     BrokerEpoch epoch;
 };
 
-Task<Result<Opened>> open_to_close(Ports ports, std::string path, StorageSettings settings) {
+void report_warnings(LogDirectory& directory, const CloseOptions& options) {
+    if (options.warnings == nullptr) return;
+    std::ranges::move(directory.take_warnings(), std::back_inserter(*options.warnings));
+}
+
+Task<Result<Opened>> open_to_close(Ports ports,
+                                   std::string path,
+                                   StorageSettings settings,
+                                   const CloseOptions& options) {
     const auto entries = co_await ports.files.list(path);
     const bool absent = !entries && entries.error().code == ErrorCode::not_found;
     if (absent) co_return fail(ErrorCode::not_found, "the directory does not exist");
@@ -28,8 +37,20 @@ Task<Result<Opened>> open_to_close(Ports ports, std::string path, StorageSetting
         co_return fail(ErrorCode::not_found, "not a log directory");
     }
     CO_TRY(auto directory, co_await LogDirectory::open(ports, path, settings));
-    const BrokerEpoch epoch = directory->previous_broker_epoch();
-    CO_TRY_STATUS(co_await directory->recover());
+    if (options.accepts_loss) CO_TRY_STATUS(co_await directory->remove_incarnation());
+    Status recovered = co_await directory->recover();
+    if (!recovered && recovered.error().code == ErrorCode::corrupt && options.accepts_loss) {
+        recovered = co_await directory->salvage();
+        report_warnings(*directory, options);
+        CO_TRY_STATUS(recovered);
+        directory.reset();
+        CO_TRY(directory, co_await LogDirectory::open(ports, path, settings));
+        recovered = co_await directory->recover();
+    }
+    report_warnings(*directory, options);
+    CO_TRY_STATUS(recovered);
+    const BrokerEpoch epoch =
+        options.accepts_loss ? BrokerEpoch{-1} : directory->previous_broker_epoch();
     co_return Opened{std::move(directory), epoch};
 }
 
@@ -60,11 +81,12 @@ Error in_directory(const std::string& path, const Error& why) {
 
 Task<Status> close_directories(Ports ports,
                                std::vector<std::string> paths,
-                               StorageSettings settings) {
+                               StorageSettings settings,
+                               CloseOptions options) {
     std::vector<Opened> all;
     std::vector<LogDirectory*> directories;
     for (const std::string& path : paths) {
-        auto opened = co_await open_to_close(ports, path, settings);
+        auto opened = co_await open_to_close(ports, path, settings, options);
         if (!opened) co_return std::unexpected(in_directory(path, opened.error()));
         directories.push_back(opened->directory.get());
         all.push_back(*std::move(opened));
@@ -72,6 +94,7 @@ Task<Status> close_directories(Ports ports,
     CO_TRY_STATUS(co_await resolve_interrupted_moves(ports.files, std::move(directories)));
     for (Opened& one : all) {
         const Status closed = co_await serve_and_close(ports, one, settings);
+        report_warnings(*one.directory, options);
         if (!closed) {
             co_return std::unexpected(in_directory(one.directory->path(), closed.error()));
         }

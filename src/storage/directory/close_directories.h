@@ -16,8 +16,16 @@
 
 namespace ottla::storage {
 
+struct CloseOptions {
+    /// A directory that cannot be replayed is salvaged (salvage.h). Afterwards no directory counts as complete.
+    bool accepts_loss = false;
+    /// Receives a line about each thing that is set aside or given up, also if the call fails.
+    std::vector<std::string>* warnings = nullptr;
+};
+
 Task<Status> close_directories(Ports ports,
                                std::vector<std::string> paths,
-                               StorageSettings settings = {});
+                               StorageSettings settings = {},
+                               CloseOptions options = {});
 
 }  // namespace ottla::storage

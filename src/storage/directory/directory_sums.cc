@@ -30,9 +30,9 @@ bool take_line(DirectorySums& sums, std::string_view line) {
         if (id) sums.generation_id = *id;
         return id.has_value();
     }
-    if (what == "stop") {
+    if (what == "stop" || what == "formatted") {
         const auto at = whole_number<int64_t>(line);
-        if (at) sums.stopped = WallTime{*at};
+        if (at) (what == "stop" ? sums.stopped : sums.formatted) = WallTime{*at};
         return at.has_value();
     }
     if (what == "metadata") {
@@ -64,6 +64,7 @@ std::string to_text(const DirectorySums& sums) {
     if (const auto& end = sums.metadata; end) {
         fmt::format_to(out, "metadata {} {}\n", end->segment.value(), end->bytes);
     }
+    if (sums.formatted) fmt::format_to(out, "formatted {}\n", sums.formatted->value());
     for (const auto& [name, sum] : sums.files) {
         fmt::format_to(out, "file {} {} {:08x}\n", name, sum.size, sum.crc);
     }

@@ -87,8 +87,8 @@ bool LogDirectory::look_up(FoundLog& found, const Recovery& recovery) const {
     const auto known =
         replayed != nullptr ? replayed->known : known_.of_quiet(found.name, recovery.gone());
     // The journal has entries of a log from when it was opened on.
-    found.complete = guarded_ && (replayed != nullptr || (known != nullptr && known->complete));
-    if (guarded_ && replayed != nullptr) found.end = replayed->end;
+    found.complete = is_guarded() && (replayed != nullptr || (known != nullptr && known->complete));
+    if (is_guarded() && replayed != nullptr) found.end = replayed->end;
     if (known == nullptr) {
         const bool created = replayed != nullptr && replayed->created;
         if (created) found.topic_id = replayed->topic_id;
@@ -121,7 +121,7 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
         clean_ && (is_damaged(kDirectorySumsFile) || is_damaged(kCleanShutdownFile));
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
-        if (!guarded_ || !known_.is_damaged())
+        if (!is_guarded() || !known_.is_damaged())
             found->recovery_point = value_of(points, found->name);
         found->snapshot_lost = known_.is_damaged() || is_unvouched;
         found->log_start = value_of(starts, found->name);

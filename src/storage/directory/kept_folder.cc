@@ -19,7 +19,7 @@ namespace {
 constexpr uint64_t kMaxManifestBytes = 16ULL << 20U;
 
 std::string manifest_name(KeepReason reason) {
-    return fmt::format("{}{}", kCataloguePrefix,
+    return fmt::format("{}{}{}", kHiddenPrefix, kCataloguePrefix,
                        reason == KeepReason::deleted ? "deleted" : "unexplained");
 }
 

@@ -13,6 +13,7 @@ void KnownLogs::add(Catalogue catalogue) {
     if (id != 0) journals_.insert(id);
     for (CatalogueEntry& one : catalogue.entries) {
         const TopicPartition name = one.name;
+        covered_through_[id] = std::max(covered_through_[id], one.group);
         // One without a picture may have been written before its group was durable.
         if (id != 0 && one.whole) {
             uint64_t& through = shown_through_[id];
@@ -36,6 +37,13 @@ std::optional<KnownLogs::Shortened> KnownLogs::find_shortened(
         if (end < group) return Shortened{journal, group, end};
     }
     return std::nullopt;
+}
+
+std::optional<uint64_t> KnownLogs::covered_through(uint64_t journal_id) const {
+    if (damaged_ || replaced_.contains(journal_id)) return std::nullopt;
+    if (!journals_.contains(journal_id)) return 0;
+    const auto found = covered_through_.find(journal_id);
+    return found == covered_through_.end() ? std::nullopt : std::optional(found->second);
 }
 
 void KnownLogs::give_up() {

@@ -49,6 +49,10 @@ public:
     [[nodiscard]] std::optional<Shortened> find_shortened(
         const std::map<uint64_t, uint64_t>& newest) const;
 
+    /// The newest group that a journal's catalogue may cover: the journal drops no later one. It is 0 without a
+    /// catalogue, and unknown if that is damaged or empty, or the journal has been replayed before.
+    [[nodiscard]] std::optional<uint64_t> covered_through(uint64_t journal_id) const;
+
     /// What is known of a log that a journal declares.
     struct Declared {
         const TopicPartition& name;
@@ -80,6 +84,7 @@ private:
     std::set<uint64_t> journals_;
     /// The newest group that a picture knows about, by journal: what the picture shows may be nowhere else.
     std::map<uint64_t, uint64_t> shown_through_;
+    std::map<uint64_t, uint64_t> covered_through_;
     std::set<uint64_t> replaced_;
     bool damaged_ = false;
     bool inherits_;

@@ -15,6 +15,8 @@
 #include "base/uuid.h"
 #include "storage/directory/kept_folder.h"
 #include "storage/directory/recovery.h"
+#include "storage/directory/salvage.h"
+#include "storage/directory/torn_copy.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/journal/journal_replay.h"
 #include "storage/segment/atomic_file.h"
@@ -40,6 +42,22 @@ BrokerEpoch parse_clean_shutdown(std::string_view text) {
     return BrokerEpoch{json ? json->integer("brokerEpoch").value_or(-1) : -1};
 }
 
+Uuid random_id(Runtime& runtime) {
+    const uint64_t high = runtime.random();
+    const uint64_t low = runtime.random();
+    return make_uuid(high, low);
+}
+
+std::vector<std::string> catalogues_among(const StateLocation& location,
+                                          std::span<const DirectoryEntry> entries) {
+    std::vector<std::string> names;
+    for (const DirectoryEntry& entry : entries) {
+        if (!entry.is_directory && is_catalogue_file(location.name_of(entry.name)))
+            names.push_back(entry.name);
+    }
+    return names;
+}
+
 /// The next start tries again.
 Task<> remove_files(FileSystem& files, std::vector<std::string> paths) {
     for (const std::string& path : paths) std::ignore = co_await remove_file(files, path);
@@ -58,7 +76,7 @@ Task<> remove_directories(FileSystem& files, std::weak_ptr<std::vector<std::stri
 
 bool tells_of_logs(const DirectoryEntry& entry) {
     const bool log = entry.is_directory && parse_log_directory(entry.name).has_value();
-    return log || entry.name == kMetaPropertiesFile || parse_journal_file(entry.name).has_value();
+    return log || entry.name == kMetaPropertiesFile || entry.name == kGuardFolder;
 }
 
 LogDirectory::LogDirectory(Ports ports, std::string path, StorageSettings settings)
@@ -101,19 +119,80 @@ Task<Status> LogDirectory::read_state() {
     } else if (properties.error().code != ErrorCode::not_found) {
         co_return std::unexpected(properties.error());
     }
-    const auto shutdown =
-        co_await read_file(ports_.files, file(kCleanShutdownFile), kMostProperties);
-    clean_ = shutdown.has_value();
-    if (clean_) previous_broker_epoch_ = parse_clean_shutdown(shutdown->text());
     CO_TRY(const auto entries, co_await ports_.files.list(path_));
-    for (const DirectoryEntry& entry : entries) {
-        guarded_ = guarded_ || (entry.is_directory && entry.name == kGuardFolder);
-        has_cleaner_offsets_ = has_cleaner_offsets_ || entry.name == kCleanerOffsetFile;
-    }
+    has_cleaner_offsets_ =
+        std::ranges::count(entries, kCleanerOffsetFile, &DirectoryEntry::name) > 0;
     empty_ = std::ranges::none_of(entries, tells_of_logs);
     only_lock_ = entries.size() == 1 && entries.front().name == kLockFile;
-    const auto text_of = [](const Result<Buffer>& read) { return read ? read->text() : ""; };
-    co_return co_await read_sums(text_of(properties), text_of(shutdown));
+    CO_TRY(guard_, co_await find_guard(ports_.files, path_, entries));
+    if (empty_) guard_.state = GuardState::none;
+    const auto shutdown =
+        co_await read_file(ports_.files, file(kCleanShutdownFile), kMostProperties);
+    clean_ = shutdown.has_value() && !empty_;
+    previous_broker_epoch_ = clean_ ? parse_clean_shutdown(shutdown->text()) : BrokerEpoch{-1};
+    const std::string_view shutdown_text = clean_ ? shutdown->text() : "";
+    CO_TRY_STATUS(co_await read_sums(shutdown_text));
+    // One that is gone is told as that, by whoever needs it (raft/format.h).
+    if (!meta_) co_return Status();
+    CO_TRY(const FileStatus status, co_await ports_.files.status(file(kMetaPropertiesFile)));
+    formatted_ = status.modified;
+    is_copy_ = (guard_.state == GuardState::visible && !ours_) ||
+               (is_guarded() && sums_.formatted.value_or(formatted_) != formatted_);
+    if (!ours_) co_return Status();
+    CO_TRY(const bool is_replaced, co_await has_replaced_files(entries));
+    if (is_replaced) {
+        warnings_.push_back(fmt::format(
+            "log directory {}: the visible files have been replaced, as by a restored copy. "
+            "Discarded the hidden files of the earlier ones, and starting as after a crash",
+            path_));
+        CO_TRY_STATUS(co_await discard(StaleState::proofs));
+        co_return co_await read_state();
+    }
+    if (sums_.agrees(kMetaPropertiesFile, properties->text())) co_return Status();
+    co_return fail(
+        ErrorCode::corrupt,
+        fmt::format("{}: checksum mismatch (recorded in {}): the file is corrupt or was edited by "
+                    "hand; remove {} to accept it as it is",
+                    file(kMetaPropertiesFile), kDirectorySumsFile, file(kDirectorySumsFile)));
+}
+
+/// Whether the visible files are others than those for which `sums_` were written. One file that differs is
+/// corruption, unless it is the stamp of a clean stop, whose loss costs only a scan.
+Task<Result<bool>> LogDirectory::has_replaced_files(std::span<const DirectoryEntry> entries) {
+    std::set<std::string_view> changed;
+    size_t missing = 0;
+    for (const std::string_view name :
+         {kMetaPropertiesFile, kStampFile, kRecoveryPointFile, kLogStartFile, kHighWatermarkFile}) {
+        if (!sums_.files.contains(name)) continue;
+        // The stamp alone decides for the checkpoint files, which are large.
+        const bool is_checkpoint = name != kMetaPropertiesFile && name != kStampFile;
+        if (is_checkpoint && sums_.files.contains(kStampFile)) continue;
+        const auto text = co_await read_file(ports_.files, file(name), kMostCheckpoint);
+        if (text && !sums_.agrees(name, text->text())) changed.insert(name);
+        if (!text && text.error().code == ErrorCode::not_found) {
+            if (!is_checkpoint) changed.insert(name);
+            ++missing;
+        }
+    }
+    if (changed.contains(kMetaPropertiesFile)) {
+        const auto is_topic = [](const DirectoryEntry& entry) {
+            const auto name = parse_log_directory(entry.name);
+            return name && name->log.topic != kMetadataTopic;
+        };
+        const bool is_stamped_otherwise =
+            !sums_.files.contains(kStampFile) &&
+            (std::ranges::count(entries, kStampFile, &DirectoryEntry::name) > 0 ||
+             std::ranges::none_of(entries, is_topic));
+        co_return changed.size() + missing > 1 || is_stamped_otherwise;
+    }
+    co_return is_stop_untouched_ && (changed.contains(kStampFile) || changed.size() > 1);
+}
+
+Task<Status> LogDirectory::discard(StaleState what) {
+    auto discarding = discard_stale_state(syncs_, path_, what, ports_.runtime.wall_time());
+    CO_TRY(const SetAsideWarning warning, co_await std::move(discarding));
+    if (warning) warnings_.push_back(*warning);
+    co_return Status();
 }
 
 Task<> LogDirectory::leave_as_found() {
@@ -128,43 +207,49 @@ void LogDirectory::note_damage(std::string_view name, std::string_view what) {
     damage_.push_back({Damage::Kind::state, path, 0, fmt::format("{}: {}", path, what)});
 }
 
-Task<Status> LogDirectory::read_sums(std::string_view meta, std::string_view shutdown) {
+Task<Status> LogDirectory::read_sums(std::string_view shutdown) {
     const auto text = co_await read_file(ports_.files, file(kDirectorySumsFile), kMostProperties);
-    auto parsed = text ? parse_directory_sums(text->text()) : fail(ErrorCode::not_found);
-    if (text && !parsed) note_damage(kDirectorySumsFile, parsed.error().detail);
-    if (parsed && clean_ && !guarded_ && parsed->stopped) {
+    const bool is_there = text && !empty_;
+    auto parsed = is_there ? parse_directory_sums(text->text()) : fail(ErrorCode::not_found);
+    if (is_there && !parsed) note_damage(kDirectorySumsFile, parsed.error().detail);
+    is_stop_untouched_ = false;
+    if (parsed && clean_ && parsed->stopped) {
         CO_TRY(const FileStatus stop, co_await ports_.files.status(file(kCleanShutdownFile)));
-        const bool is_untouched = stop.modified == *parsed->stopped;
-        ours_ = is_untouched && parsed->agrees(kCleanShutdownFile, shutdown);
-        if (is_untouched && !ours_) note_damage(kCleanShutdownFile, "checksum mismatch");
-        if (ours_) metadata_end_ = parsed->metadata;
+        is_stop_untouched_ = stop.modified == *parsed->stopped;
     }
-    ours_ = parsed && (ours_ || guarded_);
+    const bool was_closed = is_stop_untouched_ && !is_guarded();
+    ours_ =
+        parsed && (is_guarded() || (was_closed && parsed->agrees(kCleanShutdownFile, shutdown)));
+    if (was_closed && !ours_) note_damage(kCleanShutdownFile, "checksum mismatch");
+    metadata_end_ = was_closed && ours_ ? parsed->metadata : std::nullopt;
+    has_lost_guard_ = parsed && !clean_ && !is_guarded();
+    if (has_lost_guard_ && !parsed->stopped) {
+        // A first start writes the sums before it makes the guard.
+        const auto stamp = co_await read_file(ports_.files, file(kStampFile), kMostProperties);
+        has_lost_guard_ = !stamp || !parsed->files.contains(kStampFile) ||
+                          !parsed->agrees(kStampFile, stamp->text());
+    }
     if (ours_) {
         sums_ = *std::move(parsed);
     } else {
-        const uint64_t high = ports_.runtime.random();
-        const uint64_t low = ports_.runtime.random();
-        sums_.generation_id = make_uuid(high, low);
+        sums_ = {.generation_id = random_id(ports_.runtime)};
     }
-    // One that is gone is told as that, by whoever needs it (raft/format.h).
-    if (!meta_ || sums_.agrees(kMetaPropertiesFile, meta)) co_return Status();
-    co_return fail(
-        ErrorCode::corrupt,
-        fmt::format("{}: checksum mismatch (recorded in {}): the file is corrupt or was edited by "
-                    "hand; remove {} to accept it as it is",
-                    file(kMetaPropertiesFile), kDirectorySumsFile, file(kDirectorySumsFile)));
+    co_return Status();
 }
 
-/// Of the checkpoint files as they are now; `stopped`: after the clean-shutdown file.
+/// Of the checkpoint files as they are now, with a new stamp; `stopped`: after the clean-shutdown file.
 Task<Status> LogDirectory::write_sums(bool stopped, std::optional<MetadataEnd> metadata) {
     DirectorySums sums;
     sums.generation_id = sums_.generation_id;
     sums.metadata = metadata;
+    sums.formatted = formatted_;
+    const Buffer stamp = Buffer::copy_of(to_string(random_id(ports_.runtime)) + "\n");
+    CO_TRY_STATUS(co_await syncs_.write_file(file(kStampFile), stamp));
+    sums.files.emplace(kStampFile, sum_of(stamp.span()));
     std::vector<std::string> names{std::string(kMetaPropertiesFile)};
     if (stopped) {
         CO_TRY(const auto entries, co_await ports_.files.list(path_));
-        names = catalogues_among(entries);
+        names = catalogues_among(StateLocation::hidden(path_), entries);
         for (const std::string_view name :
              {kMetaPropertiesFile, kRecoveryPointFile, kLogStartFile, kHighWatermarkFile,
               kCleanerOffsetFile, kCleanShutdownFile}) {
@@ -202,10 +287,14 @@ Task<Status> LogDirectory::format(MetaProperties meta) {
     CHECK(empty_, "only an empty directory is formatted");
     // Made here, or by a process that ended before it came to this.
     CO_TRY_STATUS(co_await syncs_.sync_folder(parent_path(path_)));
+    CO_TRY_STATUS(co_await discard(StaleState::everything));
     meta_ = meta;
     empty_ = false;
     Buffer text = Buffer::copy_of(to_text(meta));
-    co_return co_await syncs_.replace_file(file(kMetaPropertiesFile), text);
+    CO_TRY_STATUS(co_await syncs_.replace_file(file(kMetaPropertiesFile), text));
+    CO_TRY(const FileStatus status, co_await ports_.files.status(file(kMetaPropertiesFile)));
+    formatted_ = status.modified;
+    co_return Status();
 }
 
 Task<Status> LogDirectory::recover() {
@@ -216,30 +305,60 @@ Task<Status> LogDirectory::recover() {
 Task<Status> LogDirectory::replay() {
     Status replayed = co_await replay_journals();
     const bool is_refused = !replayed && replayed.error().code == ErrorCode::corrupt;
-    if (is_refused || !damage_.empty()) {
-        CO_TRY_STATUS(co_await remove_file(ports_.files, file(kIncarnationFile)));
-        CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
+    // The node may have acknowledged more records after the copy was made.
+    if (is_refused || !damage_.empty() || is_copy_ || has_lost_guard_)
+        CO_TRY_STATUS(co_await remove_incarnation());
+    if (is_refused) {
+        replayed.error().detail += fmt::format(
+            ". The log directory is damaged, or was copied while its node was running. Restore it "
+            "from a complete copy, or run `ottla storage close {} --accept-loss` to continue with "
+            "the records that its segments have",
+            path_);
     }
     // Without the guard what opens the logs may cut what the journals would bring again.
-    if (replayed && !guarded_) replayed = co_await finish_recovery();
+    if (replayed && !is_guarded()) replayed = co_await finish_recovery();
     co_return replayed;
+}
+
+Task<Status> LogDirectory::remove_incarnation() {
+    CO_TRY_STATUS(co_await remove_file(ports_.files, file(kIncarnationFile)));
+    co_return co_await syncs_.sync_folder(path_);
+}
+
+Task<Status> LogDirectory::salvage() {
+    recovery_.reset();
+    auto salvaging = salvage_directory(ports_, syncs_, path_, served().directory_id, guard_);
+    CO_TRY(const auto lines, co_await std::move(salvaging));
+    warnings_.insert(warnings_.end(), lines.begin(), lines.end());
+    co_return Status();
 }
 
 Task<Status> LogDirectory::replay_journals() {
     const Instant began = ports_.runtime.now();
     CO_TRY(const auto names, co_await ports_.files.list(path_));
-    JournalSearch search{.directory = path_,
+    JournalSearch search{.location = guard_.journals,
                          .directory_id = served().directory_id,
                          .names = names,
                          .most_held = Recovery::most_held(settings_),
                          .faults = settings_.faults};
-    CO_TRY(FoundJournals found, co_await find_journals(ports_, std::move(search)));
-    clean_ = clean_ && !guarded_ && found.chains.empty();
-    CO_TRY_STATUS(co_await read_catalogues(catalogues_among(names)));
+    if (guard_.journals.folder != path_) {
+        CO_TRY(search.names, co_await list_location(ports_.files, guard_.journals));
+    }
+    const bool is_visible = guard_.state == GuardState::visible;
+    if (is_visible && search.names.empty()) {
+        co_return fail(ErrorCode::corrupt,
+                       fmt::format("{} is missing or empty, although the node has not shut down "
+                                   "cleanly: it may have held acknowledged records",
+                                   guard_.journals.folder));
+    }
+    CO_TRY(FoundJournals found, co_await find_journals(ports_, search));
+    clean_ = clean_ && !is_guarded() && found.chains.empty();
+    const std::vector<DirectoryEntry>& beside_catalogues = is_visible ? search.names : names;
+    CO_TRY_STATUS(co_await read_catalogues(beside_catalogues));
     CO_TRY_STATUS(check_journals(found));
     restart_.finding = ports_.runtime.now() - began;
     recovery_ =
-        std::make_unique<Recovery>(ports_.runtime, syncs_, path_, guarded_, known_, settings_);
+        std::make_unique<Recovery>(ports_.runtime, syncs_, path_, is_guarded(), known_, settings_);
     note_journals(found);
     if (!found.chains.empty()) {
         CO_TRY_STATUS(co_await recovery_->replay(std::move(found.chains), names));
@@ -248,6 +367,7 @@ Task<Status> LogDirectory::replay_journals() {
     CO_TRY(const auto entries, co_await ports_.files.list(path_));
     CO_TRY_STATUS(co_await find_logs(entries));
     CO_TRY_STATUS(co_await find_copies(entries));
+    if (is_guarded()) CO_TRY_STATUS(co_await check_not_torn(ports_, logs_, is_copy_));
     restart_.replaying = ports_.runtime.now() - began - restart_.finding;
     co_return Status();
 }
@@ -266,23 +386,21 @@ void LogDirectory::note_journals(const FoundJournals& found) {
 Task<Status> LogDirectory::finish_recovery() {
     if (recovery_ == nullptr) co_return Status();
     CO_TRY_STATUS(co_await remove_leftovers());
+    // Also of what only Kafka's checkpoint files knew: after a crash no checksum would cover them.
+    recovered_ = co_await encode_recovered();
     // First what was learnt is where it stays, then what told it goes.
-    const bool known = guarded_ || !known_.is_empty();
-    if (!known && !journals_.empty()) {
+    if (is_guarded()) {
+        const std::string path = guard_.catalogues.path(kRecoveredCatalogue);
+        CO_TRY_STATUS(co_await syncs_.replace_file(path, recovered_));
+    } else if (!journals_.empty()) {
         CO_TRY_STATUS(co_await write_checkpoints(checkpoints_of_found()));
     }
-    // Also of what only Kafka's checkpoint files knew: after a crash no checksum would cover them.
-    const bool has_catalogue = known || !logs_.empty();
-    if (has_catalogue) CO_TRY_STATUS(co_await write_recovered());
-    CO_TRY_STATUS(co_await remove_catalogues(!has_catalogue));
-    // From here on a crash may leave any subset of the files: they count as applied.
-    for (const auto& [shard, journal_id] : journals_) {
-        CO_TRY(Intact proof, syncs_.prove_intact());
-        CO_TRY_STATUS(co_await retire_journal(syncs_, path_, shard, journal_id, std::move(proof)));
-    }
-    CO_TRY(Intact proof, syncs_.prove_intact());
-    CO_TRY_STATUS(co_await drop_journals(std::exchange(journal_paths_, {}), std::move(proof)));
-    CO_TRY_STATUS(co_await remove_retired_markers(ports_.files, path_));
+    if (is_guarded() || !journals_.empty()) CO_TRY_STATUS(co_await remove_catalogues());
+    CO_TRY_STATUS(co_await retire_journals());
+    if (guard_.state == GuardState::visible)
+        CO_TRY_STATUS(co_await discard(StaleState::hidden_guard));
+    if (guard_.state == GuardState::hidden) CO_TRY_STATUS(co_await enter_guard());
+    if (is_guarded()) recovered_ = {};
     TimeSlice slice(ports_.runtime);
     while (recovery_->forget_one() || known_.forget_one()) {
         if (slice.is_over()) co_await slice.yield();
@@ -292,13 +410,38 @@ Task<Status> LogDirectory::finish_recovery() {
     co_return Status();
 }
 
+/// From the first marker on a crash may leave any subset of the files: they count as applied.
+Task<Status> LogDirectory::retire_journals() {
+    const StateLocation& location = guard_.journals;
+    for (const auto& [shard, journal_id] : journals_) {
+        CO_TRY(Intact proof, syncs_.prove_intact());
+        CO_TRY_STATUS(
+            co_await retire_journal(syncs_, location, shard, journal_id, std::move(proof)));
+    }
+    // The guard replaces whatever else a clean stop has left.
+    if (!is_guarded() && journal_paths_.empty()) co_return Status();
+    CO_TRY(Intact proof, syncs_.prove_intact());
+    CO_TRY_STATUS(co_await drop_journals(std::exchange(journal_paths_, {}), std::move(proof)));
+    co_return co_await remove_retired_markers(ports_.files, location);
+}
+
 /// A file of a journal that is missing, or has become zeros, is one that was never used, as far as the rest of the
 /// journal can tell; the catalogue knows better. A stop that was cut off has retired markers.
 Status LogDirectory::check_journals(const FoundJournals& found) const {
-    if (!guarded_) return {};
+    if (!is_guarded()) return {};
     std::map<uint64_t, uint64_t> newest;
     for (const JournalChain& chain : found.chains) {
-        newest[chain.journal_id] = chain.groups.back().header.sequence;
+        const GroupHeader& last = chain.groups.back().header;
+        newest[chain.journal_id] = last.sequence;
+        const std::optional<uint64_t> covered = known_.covered_through(chain.journal_id);
+        // Older releases told the operator to remove the catalogues.
+        const bool was_removed = covered == 0 && guard_.state == GuardState::hidden;
+        if (!covered || was_removed || *covered + 1 >= last.oldest_needed) continue;
+        return fail(ErrorCode::corrupt,
+                    fmt::format("{} is missing or older than its journal, which no longer has the "
+                                "groups {} to {}: acknowledged records may be missing",
+                                guard_.catalogues.path(catalogue_file_name(chain.shard)),
+                                *covered + 1, last.oldest_needed - 1));
     }
     for (const uint64_t id : found.retired) newest[id] = std::numeric_limits<uint64_t>::max();
     const auto shortened = known_.find_shortened(newest);
@@ -309,30 +452,34 @@ Status LogDirectory::check_journals(const FoundJournals& found) const {
     return fail(
         ErrorCode::corrupt,
         fmt::format("{}*: journal {:016x} had reached group {} when its catalogue was written, but "
-                    "{}: acknowledged records are missing; restore the journal files, or remove "
-                    "{}* to continue with the records in the segments",
-                    file(kJournalPrefix), shortened->journal_id, shortened->group, there,
-                    file(kCataloguePrefix)));
+                    "{}: acknowledged records are missing",
+                    guard_.journals.path(kJournalPrefix), shortened->journal_id, shortened->group,
+                    there));
 }
 
 /// Their blocks are freed behind the start (5 to 20 ms a file), unless somebody may need them.
 Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths, Intact /*proof*/) {
+    const StateLocation& location = guard_.journals;
+    CO_TRY(const auto entries, co_await ports_.files.list(location.folder));
+    std::set<std::string> dropped;
+    for (const DirectoryEntry& entry : entries) {
+        if (location.name_of(entry.name).starts_with(kDroppedPrefix))
+            dropped.insert(join_path(location.folder, entry.name));
+    }
     uint64_t bytes = 0;
     for (std::string& path : paths) {
         CO_TRY(const FileStatus status, co_await ports_.files.status(path));
         bytes += status.size;
-        const std::string dropped = file(fmt::format("{}{}", kDroppedPrefix, dropped_.size()));
-        const Status renamed = co_await ports_.files.rename(path, dropped);
-        if (renamed) dropped_.insert(dropped);
+        const std::string name = location.path(fmt::format("{}{}", kDroppedPrefix, dropped.size()));
+        const Status renamed = co_await ports_.files.rename(path, name);
+        if (renamed) dropped.insert(name);
         // A new name may want space that there is not.
         if (!renamed) CO_TRY_STATUS(co_await remove_file(ports_.files, path));
     }
-    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
-    if (dropped_.empty()) co_return Status();
+    CO_TRY_STATUS(co_await syncs_.sync_folder(location.folder));
+    if (dropped.empty()) co_return Status();
     CO_TRY(const DiskSpace space, co_await ports_.files.space(path_));
-    std::vector<std::string> all(dropped_.begin(), dropped_.end());
-    dropped_.clear();
-    auto removing = remove_files(ports_.files, std::move(all));
+    auto removing = remove_files(ports_.files, {dropped.begin(), dropped.end()});
     if (space.free < kMuchSpace + bytes) {
         co_await std::move(removing);
     } else {
@@ -343,27 +490,31 @@ Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths, Intact 
 
 /// Without a proof that nobody else has been here they are worth nothing: the guard folder after a crash,
 /// after a clean stop the sums of that stop, which name them all.
-Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
+Task<Status> LogDirectory::read_catalogues(std::span<const DirectoryEntry> entries) {
+    const StateLocation& location = guard_.catalogues;
+    const std::vector<std::string> names = catalogues_among(location, entries);
     known_ = KnownLogs(settings_.faults);
-    if (!guarded_ && !ours_) co_return Status();
+    if (!is_guarded() && !ours_) co_return Status();
     std::vector<std::string> summed;
     for (const auto& [name, sum] : sums_.files) {
-        if (name.starts_with(kCataloguePrefix)) summed.push_back(name);
+        if (is_catalogue_file(StateLocation::hidden(path_).name_of(name))) summed.push_back(name);
     }
-    // A start that ended before it made the guard folder may have replaced them by the recovered one.
-    if (!guarded_ && !std::ranges::is_permutation(summed, names)) co_return Status();
+    // A start that ended before it made the guard may have removed some.
+    if (!is_guarded() && !std::ranges::is_permutation(summed, names)) co_return Status();
     for (const std::string& name : names) {
-        CO_TRY(const Buffer bytes, co_await read_file(ports_.files, file(name), kMostCheckpoint));
+        const std::string path = join_path(location.folder, name);
+        const std::string relative = path.substr(path_.size() + 1);
+        CO_TRY(const Buffer bytes, co_await read_file(ports_.files, path, kMaxCatalogueBytes));
         auto parsed = parse_catalogue(bytes);
-        const bool said = guarded_ || sums_.agrees(name, bytes.text());
+        const bool said = is_guarded() || sums_.agrees(name, bytes.text());
         if (parsed && said && parsed->directory_id == served().directory_id) {
             if (parsed->damage)
-                note_damage(name, *parsed->damage + "; loading its logs from their segments");
+                note_damage(relative, *parsed->damage + "; loading its logs from their segments");
             known_.add(*std::move(parsed));
             continue;
         }
-        note_damage(name, parsed ? "checksum mismatch; ignoring the file"
-                                 : parsed.error().detail + "; ignoring the file");
+        note_damage(relative, parsed ? "checksum mismatch; ignoring the file"
+                                     : parsed.error().detail + "; ignoring the file");
         known_ = KnownLogs(settings_.faults);
         known_.give_up();
         co_return Status();
@@ -371,19 +522,9 @@ Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
     co_return Status();
 }
 
-std::vector<std::string> LogDirectory::catalogues_among(std::span<const DirectoryEntry> entries) {
-    std::vector<std::string> names;
-    for (const DirectoryEntry& entry : entries) {
-        const bool one = entry.name.starts_with(kCataloguePrefix) && !entry.name.ends_with(".tmp");
-        if (one && !entry.is_directory) names.push_back(entry.name);
-    }
-    std::ranges::sort(names);
-    return names;
-}
-
 /// The catalogues and journals of the previous run in one: it speaks for every log until a shard does, and
 /// for those that nobody opens.
-Task<Status> LogDirectory::write_recovered() {
+Task<Buffer> LogDirectory::encode_recovered() {
     std::set<uint64_t> replaced = known_.journals();
     for (const auto& [shard, journal_id] : journals_) replaced.insert(journal_id);
     CatalogueWriter writer(served().directory_id, 0, {replaced.begin(), replaced.end()});
@@ -409,21 +550,22 @@ Task<Status> LogDirectory::write_recovered() {
         entry.instance = entry.group = 0;
         writer.add(entry);
     }
-    Buffer bytes = writer.finish();
-    co_return co_await syncs_.replace_file(file(kRecoveredCatalogue), bytes);
+    co_return writer.finish();
 }
 
 /// Those of shards, and what a crash left of one that was being written.
-Task<Status> LogDirectory::remove_catalogues(bool recovered_too) {
-    CO_TRY(const auto entries, co_await ports_.files.list(path_));
+Task<Status> LogDirectory::remove_catalogues() {
+    const StateLocation& location = guard_.catalogues;
+    CO_TRY(const auto entries, co_await ports_.files.list(location.folder));
     bool removed = false;
     for (const DirectoryEntry& entry : entries) {
-        if (entry.is_directory || !entry.name.starts_with(kCataloguePrefix)) continue;
-        if (!recovered_too && entry.name == kRecoveredCatalogue) continue;
+        const std::string_view name = location.name_of(entry.name);
+        if (entry.is_directory || !name.starts_with(kCataloguePrefix)) continue;
+        if (name == kRecoveredCatalogue) continue;
         removed = true;
-        CO_TRY_STATUS(co_await remove_file(ports_.files, file(entry.name)));
+        CO_TRY_STATUS(co_await remove_file(ports_.files, location.path(name)));
     }
-    if (removed) CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
+    if (removed) CO_TRY_STATUS(co_await syncs_.sync_folder(location.folder));
     co_return Status();
 }
 
@@ -449,7 +591,6 @@ Task<Status> LogDirectory::remove_leftovers() {
     TimeSlice slice(ports_.runtime);
     for (const DirectoryEntry& entry : entries) {
         if (slice.is_over()) co_await slice.yield();
-        if (entry.name.starts_with(kDroppedPrefix)) dropped_.insert(file(entry.name));
         const auto name = entry.is_directory ? parse_log_directory(entry.name) : std::nullopt;
         if (!name || name->kind != LogDirectoryKind::deleted) continue;
         if (parse_kept_folder(path_, entry.name)) continue;  // The trash decides.
@@ -481,15 +622,27 @@ Task<Status> LogDirectory::remove_log(TopicPartition name) {
     co_return co_await remove_log_directory(ports_.files, gone);
 }
 
+/// The journals of the previous run are gone, so one that is still in the guard's folder is stale: an older release
+/// has run here since.
+Task<Status> LogDirectory::enter_guard() {
+    const Guard visible = Guard::visible(path_);
+    auto setting = set_journals_aside(syncs_, path_, visible.journals, ports_.runtime.wall_time());
+    CO_TRY(const SetAsideWarning warning, co_await std::move(setting));
+    if (warning) warnings_.push_back(*warning);
+    CO_TRY_STATUS(co_await raise_guard(syncs_, path_, recovered_));
+    recovered_ = {};
+    guard_ = visible;
+    co_return co_await discard(StaleState::hidden_guard);
+}
+
 Task<Status> LogDirectory::begin_serving() {
-    const Status made = co_await ports_.files.make_directory(file(kGuardFolder));
-    if (!made && made.error().code != ErrorCode::already_exists) co_return made;
-    guarded_ = true;
-    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
-    // The directory's generation is known before anything is written in it.
+    // The directory's generation is known before the guard vouches for it.
     if (!ours_) CO_TRY_STATUS(co_await write_sums(false));
+    if (guard_.state == GuardState::none) CO_TRY_STATUS(co_await enter_guard());
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kCleanShutdownFile)));
-    co_return co_await syncs_.sync_folder(path_);
+    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
+    if (ours_ && sums_.formatted != formatted_) CO_TRY_STATUS(co_await write_sums(false));
+    co_return Status();
 }
 
 Task<Status> LogDirectory::write_checkpoints(std::vector<LogCheckpoint> logs) {
@@ -529,20 +682,19 @@ Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
                                  BrokerEpoch broker_epoch,
                                  std::optional<MetadataEnd> metadata) {
     leftovers_.reset();
+    if (guard_.state != GuardState::visible)
+        co_return fail(ErrorCode::kafka_storage_error, path_ + " has not finished its recovery");
     CO_TRY_STATUS(co_await write_checkpoints(std::move(logs)));
     CO_TRY_STATUS(co_await drop_copies());
     // The journals are gone for certain before anything says that this was a clean stop.
-    CO_TRY_STATUS(co_await remove_file(ports_.files, file(kSharedCommitFile)));
-    CO_TRY_STATUS(co_await remove_file(ports_.files, file(kRecoveredCatalogue)));
-    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
+    const StateLocation guard = StateLocation::guard(path_);
+    CO_TRY_STATUS(co_await remove_file(ports_.files, guard.path(kSharedCommitFile)));
+    CO_TRY_STATUS(co_await syncs_.sync_folder(guard.folder));
+    CO_TRY_STATUS(co_await keep_catalogues(syncs_, path_));
     Buffer text = Buffer::copy_of(clean_shutdown_text(broker_epoch));
     CO_TRY_STATUS(co_await syncs_.replace_file(file(kCleanShutdownFile), text));
     CO_TRY_STATUS(co_await write_sums(true, metadata));
-    const Status removed = co_await ports_.files.remove_directory(file(kGuardFolder));
-    if (!removed && removed.error().code != ErrorCode::not_found) co_return removed;
-    CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
-    // As long as there is the guard they say why there are no journals.
-    co_return co_await remove_retired_markers(ports_.files, path_);
+    co_return co_await lower_guard(syncs_, path_);
 }
 
 }  // namespace ottla::storage

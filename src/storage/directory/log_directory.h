@@ -8,11 +8,10 @@
 //   .lock                  POSIX lock, as Kafka takes it
 //   meta.properties        version, cluster.id, node.id, directory.id
 //   .kafka_cleanshutdown   JSON with the broker epoch; only while nobody runs and all is clean
-//   .ottla/                guard, an empty folder on which Kafka refuses to start: from
-//                          begin_serving to close. `ottla storage close` replays and removes it
-//   .ottla-journal-<s>-<n> journals (journal_format.h); none after a clean stop
-//   .ottla-sums            generation and checksums (directory_sums.h)
-//   .ottla-catalogue-*     what the journals no longer say (catalogue.h)
+//   ottla-journal/         the guard (guard.h), with journals and catalogues: from begin_serving to
+//                          close. `ottla storage close` replays and removes it
+//   .ottla-sums, ottla-stamp  generation and checksums (directory_sums.h)
+//   .ottla-catalogue-*     the catalogues of a clean stop (catalogue.h)
 //   {recovery-point,log-start,replication,cleaner}-offset-checkpoint
 //
 // Order of a start: open (lock, read) -> replay, which ends with a sync -> begin_serving -> logs() opened
@@ -30,6 +29,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "ottla/ports.h"
@@ -37,9 +37,11 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 #include "storage/directory/directory_sums.h"
+#include "storage/directory/guard.h"
 #include "storage/directory/known_logs.h"
 #include "storage/directory/log_store.h"
 #include "storage/directory/meta_properties.h"
+#include "storage/directory/stale_state.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/log_config.h"
 
@@ -60,7 +62,8 @@ class LogDirectory {
 public:
     ~LogDirectory();
     /// Makes the directory if it is absent (its parents must exist), locks it, reads
-    /// meta.properties and the clean-shutdown file. Changes nothing else.
+    /// meta.properties and the clean-shutdown file. It only discards hidden files that were written
+    /// for other visible files.
     static Task<Result<std::unique_ptr<LogDirectory>>> open(Ports ports,
                                                             std::string path,
                                                             StorageSettings settings);
@@ -68,11 +71,11 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
     /// None: never formatted.
     [[nodiscard]] const std::optional<MetaProperties>& meta() const { return meta_; }
-    /// No meta.properties, no log, no journal: free to format.
+    /// No meta.properties, no log, no guard: free to format. Hidden files do not count.
     [[nodiscard]] bool is_empty() const { return empty_; }
     [[nodiscard]] bool was_clean() const { return clean_; }
     /// Nobody but Ottla has written here since it last began or stopped serving.
-    [[nodiscard]] bool was_ours() const { return guarded_ || ours_; }
+    [[nodiscard]] bool was_ours() const { return is_guarded() || ours_; }
     /// Where the metadata log in it ended at a clean stop of ours that was the last thing to happen here.
     [[nodiscard]] const std::optional<MetadataEnd>& metadata_end() const { return metadata_end_; }
     /// The broker epoch of the last clean stop (KIP-966); -1 if it was not clean or does not say.
@@ -80,6 +83,8 @@ public:
     [[nodiscard]] ServedDirectory served() const;
     /// Small files that are not what was written, and what was done about it.
     [[nodiscard]] const std::vector<Damage>& damage() const { return damage_; }
+    /// What was set aside or given up since the last call, a line each.
+    std::vector<std::string> take_warnings() { return std::exchange(warnings_, {}); }
 
     Task<Status> format(MetaProperties meta);
     /// Instead of using it: a directory in which only the lock file is loses that again, and the lock.
@@ -89,6 +94,11 @@ public:
     /// it finishes the recovery too. Any corruption removes the incarnation file, also if the replay fails: the
     /// operator's repair may lose records and leaves no trace, and the broker must then not be an eligible leader.
     Task<Status> replay();
+    /// After replay() has failed with `corrupt`: gives up what cannot be replayed (salvage.h). The directory
+    /// has to be opened again.
+    Task<Status> salvage();
+    /// From now on the broker cannot claim to have every record that it acknowledged.
+    Task<Status> remove_incarnation();
     /// What is known of the logs is written, then the journals are removed.
     /// no_space: nothing is lost by it; ask again.
     Task<Status> finish_recovery();
@@ -120,9 +130,13 @@ public:
 
 private:
     LogDirectory(Ports ports, std::string path, StorageSettings settings);
+    [[nodiscard]] bool is_guarded() const { return guard_.state != GuardState::none; }
     Task<Status> read_state();
+    Task<Result<bool>> has_replaced_files(std::span<const DirectoryEntry> entries);
+    Task<Status> discard(StaleState what);
+    Task<Status> enter_guard();
     Task<Status> replay_journals();
-    Task<Status> read_sums(std::string_view meta, std::string_view shutdown);
+    Task<Status> read_sums(std::string_view shutdown);
     Task<Status> write_sums(bool stopped, std::optional<MetadataEnd> metadata = {});
     Task<Result<OffsetCheckpoint>> read_checkpoint(std::string_view name);
     void note_damage(std::string_view name, std::string_view what);
@@ -136,11 +150,11 @@ private:
     Task<Status> remove_leftovers();
     Task<Status> drop_copies();
     [[nodiscard]] Status check_journals(const FoundJournals& found) const;
+    Task<Status> retire_journals();
     Task<Status> drop_journals(std::vector<std::string> paths, Intact proof);
-    Task<Status> read_catalogues(std::vector<std::string> names);
-    static std::vector<std::string> catalogues_among(std::span<const DirectoryEntry> entries);
-    Task<Status> write_recovered();
-    Task<Status> remove_catalogues(bool recovered_too);
+    Task<Status> read_catalogues(std::span<const DirectoryEntry> entries);
+    Task<Buffer> encode_recovered();
+    Task<Status> remove_catalogues();
     [[nodiscard]] std::vector<LogCheckpoint> checkpoints_of_found() const;
     [[nodiscard]] std::string file(std::string_view name) const;
 
@@ -156,8 +170,12 @@ private:
     std::vector<KeptLog> kept_;
     DirectorySums sums_;
     std::vector<Damage> damage_;
-    /// Journal files that nobody needs.
-    std::set<std::string> dropped_;
+    std::vector<std::string> warnings_;
+    Guard guard_;
+    /// From finish_recovery until there is a visible guard to put it in.
+    Buffer recovered_;
+    /// The modification time of meta.properties.
+    WallTime formatted_{};
     /// Directories of deleted logs, which a background task removes until close().
     std::shared_ptr<std::vector<std::string>> leftovers_;
     KnownLogs known_;
@@ -171,7 +189,12 @@ private:
     bool empty_ = false;
     bool only_lock_ = false;  ///< nothing else was there
     bool clean_ = false;
-    bool guarded_ = false;
+    /// The guard was found in a copy of the directory.
+    bool is_copy_ = false;
+    /// The clean-shutdown file has the modification time that `sums_` give it.
+    bool is_stop_untouched_ = false;
+    /// The sums of an earlier run are there, but neither its guard nor its clean-shutdown file.
+    bool has_lost_guard_ = false;
     /// Nobody but Ottla has been here since `sums_` were written.
     bool ours_ = false;
     std::optional<MetadataEnd> metadata_end_;

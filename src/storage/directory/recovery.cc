@@ -61,7 +61,7 @@ size_t Recovery::most_held(const StorageSettings& settings) {
 
 Task<Status> Recovery::replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names) {
     chains_ = std::move(chains);
-    CO_TRY(const auto shared, co_await recover_shared_pieces(syncs_, directory_, chains_));
+    CO_TRY(const auto shared, co_await recover_shared_pieces(syncs_, chains_));
     for (size_t i = 0; i < chains_.size(); ++i) {
         CO_TRY_STATUS(co_await sync_newest_group(syncs_, chains_[i]));
         CO_TRY_STATUS(co_await first_pass(i, shared));

@@ -29,8 +29,7 @@ size_t first_foreign(std::span<const std::byte> there, std::span<const std::byte
 Error foreign(const std::string& path, uint64_t position) {
     return {ErrorCode::corrupt,
             fmt::format("{} at byte {}: the data differs from the journal, so another program has "
-                        "written to this directory; remove the .ottla-journal-* files to accept "
-                        "the segments as they are",
+                        "written to this directory",
                         path, position)};
 }
 
@@ -45,8 +44,7 @@ Error forgotten(const std::string& path, uint64_t position) {
     return {ErrorCode::corrupt,
             fmt::format(
                 "{} at byte {}: found a batch that is not in the journal, so part of the journal "
-                "is missing; remove the .ottla-journal-* files to continue with the records in the "
-                "segments",
+                "is missing",
                 path, position)};
 }
 

@@ -262,7 +262,7 @@ Task<Status> Checkpointer::write_catalogue() {
     if (!durable) bytes = co_await basic_catalogue();  // A full disk.
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
-    const std::string path = join_path(home_.path(), catalogue_file_name(shard));
+    const std::string path = StateLocation::guard(home_.path()).path(catalogue_file_name(shard));
     const Status written = co_await home_.syncs().replace_file(path, bytes);
     if (!written) catalogue_outdated_ = true;
     if (!written || !durable) co_return written;

@@ -48,12 +48,14 @@ Journal::Journal(Runtime& runtime,
       settings_(settings),
       listener_(listener),
       direct_(direct),
-      files_(runtime, identity_.syncs, identity_.directory, settings),
+      files_(runtime, identity_.syncs, join_path(identity_.directory, kGuardFolder), settings),
       progress_{.journal_id = runtime.random()},
       chunks_(runtime, files, settings, listener),
       planner_(settings),
       pending_file_(
-          files, join_path(identity_.directory, pending_file_name(runtime.shard())), settings),
+          files,
+          StateLocation::guard(identity_.directory).path(pending_file_name(runtime.shard())),
+          settings),
       shared_commits_(runtime,
                       identity_.shared_writers,
                       identity_.directory,
@@ -88,8 +90,9 @@ Task<Status> Journal::close() {
     if (error_) co_return std::unexpected(*error_);
     CO_TRY(Intact proof, identity_.syncs.prove_intact());
     // Whatever of the files a crash leaves from here on, replay will not take it.
-    CO_TRY_STATUS(co_await retire_journal(identity_.syncs, identity_.directory, runtime_.shard(),
-                                          progress_.journal_id, std::move(proof)));
+    CO_TRY_STATUS(
+        co_await retire_journal(identity_.syncs, StateLocation::guard(identity_.directory),
+                                runtime_.shard(), progress_.journal_id, std::move(proof)));
     CO_TRY_STATUS(co_await pending_file_.remove());
     co_return co_await files_.remove_all();
 }

@@ -16,7 +16,6 @@
 namespace ottla::storage {
 namespace {
 
-constexpr std::string_view kRetiredPrefix = ".ottla-retired-";
 constexpr uint64_t kWindowBytes = 4ULL * 1024 * 1024;
 /// Two threads read: while one copies from the disk the other's bytes are checked.
 constexpr size_t kChainsAtOnce = 2;
@@ -25,10 +24,6 @@ constexpr size_t kFilesAtOnce = 2;
 constexpr uint64_t kFrontBytes = 128ULL * 1024;
 /// More than one group can hold: a larger length is not a length.
 constexpr uint64_t kMostGroup = 1024ULL * 1024 * 1024;
-
-std::string retired_path(const std::string& directory, ShardIndex shard) {
-    return join_path(directory, fmt::format("{}{}", kRetiredPrefix, shard.value()));
-}
 
 /// Past the page cache, in whole reads: nobody reads it a second time.
 Task<Result<std::unique_ptr<File>>> open_journal(FileSystem& files, std::string path) {
@@ -136,8 +131,7 @@ Error broken(const JournalChain& chain, size_t at, uint64_t group, std::string_v
         where = fmt::format("{} or {}", chain.paths[chain.groups[at - 1].file], where);
     }
     return {ErrorCode::corrupt,
-            fmt::format("{}: journal group {} {}, although the later group {} exists at byte {}; "
-                        "the directory stays offline",
+            fmt::format("{}: journal group {} {}, although the later group {} exists at byte {}",
                         where, group, why, next.header.sequence, next.position)};
 }
 
@@ -147,14 +141,12 @@ Status check_files(const JournalChain& chain) {
     const ReplayGroup& witness = *std::ranges::max_element(chain.groups, {}, files_of);
     const std::string& seen_in = chain.paths[witness.file];
     for (uint32_t number = 0; number < witness.header.files; ++number) {
-        const std::string path =
-            join_path(parent_path(seen_in), journal_file_name(chain.shard, number));
+        const std::string path = chain.location.path(journal_file_name(chain.shard, number));
         if (std::ranges::find(chain.paths, path) != chain.paths.end()) continue;
         return fail(
             ErrorCode::corrupt,
             fmt::format("{} is missing, although journal group {} in {} refers to it: it may have "
-                        "held acknowledged records; restore it, or create an empty file of that "
-                        "name to continue without it",
+                        "held acknowledged records",
                         path, witness.header.sequence, seen_in));
     }
     return {};
@@ -334,7 +326,7 @@ Status check_owner(const JournalChain& chain, const Uuid& directory_id) {
         const std::string& path = chain.paths[group.file];
         if (header.version > kJournalVersion) {
             return fail(
-                ErrorCode::corrupt,
+                ErrorCode::unsupported_version,
                 fmt::format("{} has journal format {}, but this version reads only formats "
                             "up to {}: start the newer version and shut it down cleanly first",
                             path, header.version, kJournalVersion));
@@ -362,7 +354,13 @@ Status take_groups(JournalChain& chain,
     });
     if (chain.groups.empty()) return {};
     chain.journal_id = chain.groups.front().header.journal_id;
-    TRY_STATUS(check_owner(chain, search.directory_id));
+    const Status owned = check_owner(chain, search.directory_id);
+    if (search.takes_every_group && (owned || owned.error().code == ErrorCode::corrupt)) {
+        if (!owned) chain.groups.clear();
+        std::ranges::sort(chain.groups, {}, [](const auto& one) { return one.header.sequence; });
+        return {};
+    }
+    TRY_STATUS(owned);
     TRY_STATUS(check_files(chain));
     return order_groups(chain, search.faults);
 }
@@ -376,7 +374,8 @@ public:
     Task<Result<FoundJournals>> find() {
         FoundJournals found;
         for (const DirectoryEntry& entry : search_.names) {
-            CO_TRY_STATUS(co_await sort_in(entry.name, found));
+            CO_TRY_STATUS(
+                co_await sort_in(std::string(search_.location.name_of(entry.name)), found));
         }
         std::erase_if(shards_, [](const ShardFiles& one) { return one.chain.paths.empty(); });
         auto each = [this](size_t i) { return read_chain(shards_[i]); };
@@ -396,7 +395,7 @@ private:
     };
 
     Task<Status> sort_in(std::string name, FoundJournals& found) {
-        const std::string path = join_path(search_.directory, name);
+        const std::string path = search_.location.path(name);
         if (const auto file = parse_journal_file(name)) {
             of(file->shard).chain.paths.push_back(path);
             found.paths.push_back(path);
@@ -423,6 +422,7 @@ private:
                                           [](const ShardFiles& one) { return one.chain.shard; });
         if (at != shards_.end()) return *at;
         shards_.emplace_back().chain.shard = shard;
+        shards_.back().chain.location = search_.location;
         return shards_.back();
     }
 
@@ -431,6 +431,7 @@ private:
         ChainScan scan(ports_, chain.paths, memory_);
         CO_TRY_STATUS(co_await scan.read_fronts());
         CO_TRY_STATUS(co_await scan.scan_needed());
+        if (search_.takes_every_group) CO_TRY_STATUS(co_await scan.scan_all());
         Status taken = take_groups(chain, scan, from.retired, search_);
         if (!taken && !scan.has_scanned_all()) {
             // What is missing may be where it was not looked for.
@@ -522,19 +523,20 @@ Task<Status> sync_newest_group(DirectorySync& syncs, JournalChain chain) {
 }
 
 Task<Status> retire_journal(DirectorySync& syncs,
-                            std::string directory,
+                            StateLocation location,
                             ShardIndex shard,
                             uint64_t journal_id,
                             Intact /*proof*/) {
     Buffer text = Buffer::copy_of(fmt::format("{:016x}\n", journal_id));
-    co_return co_await syncs.replace_file(retired_path(directory, shard), text);
+    co_return co_await syncs.replace_file(
+        location.path(fmt::format("{}{}", kRetiredPrefix, shard.value())), text);
 }
 
-Task<Status> remove_retired_markers(FileSystem& files, std::string directory) {
-    CO_TRY(const auto entries, co_await files.list(directory));
+Task<Status> remove_retired_markers(FileSystem& files, StateLocation location) {
+    CO_TRY(const auto entries, co_await files.list(location.folder));
     for (const DirectoryEntry& entry : entries) {
-        if (!entry.name.starts_with(kRetiredPrefix)) continue;
-        CO_TRY_STATUS(co_await remove_file(files, join_path(directory, entry.name)));
+        if (!location.name_of(entry.name).starts_with(kRetiredPrefix)) continue;
+        CO_TRY_STATUS(co_await remove_file(files, join_path(location.folder, entry.name)));
     }
     co_return Status();
 }

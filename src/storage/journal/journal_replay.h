@@ -8,7 +8,8 @@
 // use of the file, and is not looked at again. Each byte is read once, as long as there is memory to keep
 // what has to be replayed until it is (JournalSearch::most_held); the rest is read again. A file that a group has seen and that is
 // not there is corruption too: nothing else would tell what was in it. Retired: a marker file names journals whose effects
-// are all in synced segments; they are only removed. Errors: corrupt, naming file and group.
+// are all in synced segments; they are only removed. Errors: corrupt, naming file and group;
+// unsupported_version.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@
 #include "ottla/task.h"
 #include "storage/journal/journal_format.h"
 #include "storage/segment/directory_sync.h"
+#include "storage/segment/file_names.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
@@ -55,6 +57,7 @@ struct JournalChain {
     std::vector<ReplayGroup> groups;  ///< to be replayed, in order
     /// Empty if it has no pending file (pending_replay.h).
     std::string pending_path{};
+    StateLocation location{};
 };
 
 struct FoundJournals {
@@ -68,11 +71,13 @@ struct FoundJournals {
 };
 
 struct JournalSearch {
-    std::string directory;
+    StateLocation location;
     Uuid directory_id;
-    std::vector<DirectoryEntry> names;  ///< of the directory
+    std::vector<DirectoryEntry> names;  ///< of the location's folder
     size_t most_held = 0;
     TestFaults faults;
+    /// For a salvage: a chain has all intact groups of its journal in order, whatever is missing between them.
+    bool takes_every_group = false;
 };
 
 Task<Result<FoundJournals>> find_journals(Ports ports, JournalSearch search);
@@ -109,11 +114,11 @@ Task<Status> sync_newest_group(DirectorySync& syncs, JournalChain chain);
 
 /// Durable: from now on the journal counts as applied, whatever of its files a crash leaves.
 Task<Status> retire_journal(DirectorySync& syncs,
-                            std::string directory,
+                            StateLocation location,
                             ShardIndex shard,
                             uint64_t journal_id,
                             Intact proof);
 /// Removes retired markers; their files are gone, durably.
-Task<Status> remove_retired_markers(FileSystem& files, std::string directory);
+Task<Status> remove_retired_markers(FileSystem& files, StateLocation location);
 
 }  // namespace ottla::storage

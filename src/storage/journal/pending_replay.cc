@@ -13,14 +13,13 @@
 namespace ottla::storage {
 namespace {
 
-/// Unlike an empty file, no failed copy leaves this.
+/// Releases before 0.6.0 told the operator to write this text into the file, to give up its records.
 constexpr std::string_view kAcceptedLoss = "accept-loss";
 
-std::unexpected<Error> shared_file_error(const std::string& directory, std::string_view why) {
+std::unexpected<Error> shared_file_error(const JournalChain& chain, std::string_view why) {
     return fail(ErrorCode::corrupt,
-                fmt::format("{0}: {1}: the last acknowledged records may be missing; restore the "
-                            "file, or run `echo {2} > {0}` to continue without them",
-                            join_path(directory, kSharedCommitFile), why, kAcceptedLoss));
+                fmt::format("{}: {}: the last acknowledged records may be missing",
+                            chain.location.path(kSharedCommitFile), why));
 }
 
 std::pair<uint64_t, size_t> end_of(const std::vector<PendingPiece>& pieces) {
@@ -52,19 +51,19 @@ Task<Result<std::vector<PendingPiece>>> recover_pending_file(DirectorySync& sync
 }  // namespace
 
 Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
-    DirectorySync& syncs, std::string directory, std::span<const JournalChain> chains) {
+    DirectorySync& syncs, std::span<const JournalChain> chains) {
     const auto has_shared = [](const JournalChain& chain) {
         return chain.groups.back().header.version >= kSharedJournalVersion;
     };
     if (std::ranges::none_of(chains, has_shared)) co_return std::vector<PendingPiece>();
-    const std::string path = join_path(directory, kSharedCommitFile);
+    const std::string path = chains.front().location.path(kSharedCommitFile);
     const Result<Buffer> bytes = co_await read_file(syncs.files(), path, kMaxSharedFileBytes);
     if (!bytes && bytes.error().code == ErrorCode::not_found)
-        co_return shared_file_error(directory, "the file is missing");
+        co_return shared_file_error(chains.front(), "the file is missing");
     CO_TRY_STATUS(bytes);
     if (bytes->text().starts_with(kAcceptedLoss)) co_return std::vector<PendingPiece>();
     Result<SharedContents> contents = parse_shared_file(*bytes);
-    if (!contents) co_return shared_file_error(directory, contents.error().detail);
+    if (!contents) co_return shared_file_error(chains.front(), contents.error().detail);
     // The newest commit may be in the page cache only.
     CO_TRY(const auto file, co_await syncs.files().open(path, {.write = true}));
     CO_TRY_STATUS(co_await syncs.write_synced(*file, contents->newest_position, contents->newest,
@@ -75,8 +74,7 @@ Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
 Task<Result<std::vector<PendingPiece>>> recover_pending_pieces(
     DirectorySync& syncs, const JournalChain& chain, std::span<const PendingPiece> shared) {
     auto synced = find_shared_pieces(shared, chain.journal_id, chain.groups.back().header.sequence);
-    if (!synced)
-        co_return shared_file_error(parent_path(chain.paths.front()), synced.error().detail);
+    if (!synced) co_return shared_file_error(chain, synced.error().detail);
     CO_TRY(std::vector<PendingPiece> written, co_await recover_pending_file(syncs, chain));
     co_return std::move(end_of(written) > end_of(*synced) ? written : *synced);
 }

@@ -12,9 +12,8 @@
 
 namespace ottla::storage {
 
-/// The pieces of all journals in the shared commit file of `directory`, if one of `chains` has used it.
+/// The pieces of all journals in the shared commit file, if one of `chains` has used it.
 Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(DirectorySync& syncs,
-                                                              std::string directory,
                                                               std::span<const JournalChain> chains);
 
 /// The pieces that continue `chain`, from whichever file has more. They are durable afterwards, since what one replay

@@ -126,8 +126,8 @@ SharedWriter& SharedWriters::of(const std::string& directory,
                                 const std::shared_ptr<SyncState>& sync_state) {
     if (const auto found = writers_.find(directory); found != writers_.end()) return found->second;
     return writers_
-        .try_emplace(directory, ports_, join_path(directory, kSharedCommitFile), sync_state,
-                     settings_, gate_)
+        .try_emplace(directory, ports_, StateLocation::guard(directory).path(kSharedCommitFile),
+                     sync_state, settings_, gate_)
         .first->second;
 }
 

@@ -287,6 +287,10 @@ Result<Catalogue> parse_part(const Buffer& bytes) {
 
 }  // namespace
 
+bool is_catalogue_file(std::string_view name) {
+    return name.starts_with(kCataloguePrefix) && !name.ends_with(".tmp");
+}
+
 std::string catalogue_file_name(ShardIndex shard) {
     return fmt::format("{}{}", kCataloguePrefix, shard.value());
 }

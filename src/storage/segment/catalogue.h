@@ -2,9 +2,10 @@
 // A catalogue: what one shard knew about each of its logs in one directory at a checkpoint, enough to
 // stand a log up again without opening, listing or reading one of its files (docs/adr/0041).
 //
-//   .ottla-catalogue-<shard>      written at each checkpoint of the journal, and last in a clean stop
-//   .ottla-catalogue-recovered    written by a start: what catalogues and journals said together
-// After a clean stop `.ottla-sums` names them (directory_sums.h).
+//   catalogue-<shard>      written at each checkpoint of the journal, and last in a clean stop
+//   catalogue-recovered    written by a start: what catalogues and journals said together
+// They are in the guard. After a clean stop those of the shards are hidden files, `.ottla-catalogue-<shard>`, which
+// `.ottla-sums` names (directory_sums.h).
 //
 // An entry is a picture of the log's memory at one moment: everything that was appended, `end` is the
 // log's end. It is true of the files once the journal has been replayed, because the catalogue is
@@ -36,8 +37,9 @@
 
 namespace ottla::storage {
 
-inline constexpr std::string_view kCataloguePrefix = ".ottla-catalogue-";
-inline constexpr std::string_view kRecoveredCatalogue = ".ottla-catalogue-recovered";
+inline constexpr std::string_view kCataloguePrefix = "catalogue-";
+inline constexpr std::string_view kRecoveredCatalogue = "catalogue-recovered";
+inline constexpr uint64_t kMaxCatalogueBytes = 256ULL * 1024 * 1024;
 
 /// Entries that the index files of a segment have for certain, and their checksums.
 struct IndexFiles {
@@ -133,6 +135,8 @@ struct Catalogue {
 };
 
 std::string catalogue_file_name(ShardIndex shard);
+/// False for the temporary file of one that is being written.
+bool is_catalogue_file(std::string_view name);
 
 /// Entries are added one by one, so that a shard can rest between them.
 class CatalogueWriter {

@@ -33,6 +33,22 @@ std::string join_path(std::string_view directory, std::string_view name) {
     return fmt::format("{}/{}", directory, name);
 }
 
+StateLocation StateLocation::guard(std::string_view directory) {
+    return {join_path(directory, kGuardFolder), ""};
+}
+
+StateLocation StateLocation::hidden(std::string_view directory) {
+    return {std::string(directory), kHiddenPrefix};
+}
+
+std::string StateLocation::path(std::string_view name) const {
+    return fmt::format("{}/{}{}", folder, prefix, name);
+}
+
+std::string_view StateLocation::name_of(std::string_view entry) const {
+    return entry.starts_with(prefix) ? entry.substr(prefix.size()) : std::string_view();
+}
+
 std::string offset_file_name(Offset offset, std::string_view suffix) {
     return fmt::format("{:020}{}", offset.value(), suffix);
 }
@@ -49,6 +65,7 @@ std::string log_directory_name(const TopicPartition& log) {
 }
 
 std::optional<LogDirectoryName> parse_log_directory(std::string_view name) {
+    if (name == kBarrierFolder) return std::nullopt;
     LogDirectoryName found;
     for (auto [suffix, kind] : {std::pair{std::string_view("-delete"), LogDirectoryKind::deleted},
                                 std::pair{std::string_view("-future"), LogDirectoryKind::future},

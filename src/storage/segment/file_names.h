@@ -3,7 +3,7 @@
 //
 //   <topic>-<partition>                      a log; with .<32 hex>-delete, -future, -stray behind
 //   %020d.log .index .timeindex .txnindex .snapshot    inside it
-//   .ottla-journal-<shard>-<n>               beside the logs; .ottla-dropped-<n> is one that is done with
+//   ottla-journal/journal-<shard>-<n>        in the guard (directory/guard.h); dropped-<n> is one that is done with
 // pure
 #pragma once
 
@@ -26,24 +26,44 @@ inline constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 inline constexpr std::string_view kMetaPropertiesFile = "meta.properties";
 inline constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
 inline constexpr std::string_view kLockFile = ".lock";
-inline constexpr std::string_view kGuardFolder = ".ottla";
+inline constexpr std::string_view kGuardFolder = "ottla-journal";
+/// No topic has such a name.
+inline constexpr std::string_view kBarrierFolder = "ottla+needs-0.6.0-999999";
+/// The guard of releases before 0.6.0.
+inline constexpr std::string_view kHiddenGuardFolder = ".ottla";
+inline constexpr std::string_view kHiddenPrefix = ".ottla-";
+inline constexpr std::string_view kSetAsidePrefix = "ottla-set-aside-";
+inline constexpr std::string_view kAuditOutboxFile = ".ottla-audit-outbox";
 /// Shows that the directory has every record that it acknowledged (docs/adr/0089).
 inline constexpr std::string_view kIncarnationFile = ".ottla-incarnation";
 inline constexpr std::string_view kRecoveryPointFile = "recovery-point-offset-checkpoint";
 inline constexpr std::string_view kLogStartFile = "log-start-offset-checkpoint";
 inline constexpr std::string_view kHighWatermarkFile = "replication-offset-checkpoint";
 inline constexpr std::string_view kCleanerOffsetFile = "cleaner-offset-checkpoint";
-/// Of journal files that nobody needs: removed when there is time.
-inline constexpr std::string_view kDroppedPrefix = ".ottla-dropped-";
-inline constexpr std::string_view kPendingPrefix = ".ottla-pending-";
-inline constexpr std::string_view kSharedCommitFile = ".ottla-commits";
-inline constexpr std::string_view kJournalPrefix = ".ottla-journal-";
+/// Names in a StateLocation. The first is of journal files that nobody needs: removed when there is time.
+inline constexpr std::string_view kDroppedPrefix = "dropped-";
+inline constexpr std::string_view kPendingPrefix = "pending-";
+inline constexpr std::string_view kSharedCommitFile = "commits";
+inline constexpr std::string_view kJournalPrefix = "journal-";
+inline constexpr std::string_view kRetiredPrefix = "retired-";
 /// In the folder of a log that came from another directory (interrupted_moves.h).
 inline constexpr std::string_view kMovedFile = ".ottla-moved";
 inline constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
 /// "a" and "b" give "a/b".
 std::string join_path(std::string_view directory, std::string_view name);
+
+/// Where the journals or the catalogues of a log directory are: in the guard, or beside the logs as hidden files.
+struct StateLocation {
+    std::string folder;
+    std::string_view prefix;
+
+    static StateLocation guard(std::string_view directory);
+    static StateLocation hidden(std::string_view directory);
+    [[nodiscard]] std::string path(std::string_view name) const;
+    /// The name of an entry of the folder, without the prefix. It is empty if the entry lacks that.
+    [[nodiscard]] std::string_view name_of(std::string_view entry) const;
+};
 
 /// "%020d" and the suffix.
 std::string offset_file_name(Offset offset, std::string_view suffix);
@@ -56,7 +76,7 @@ struct LogDirectoryName {
     LogDirectoryKind kind = LogDirectoryKind::log;
     TopicPartition log;
 };
-/// Nothing for a directory that is not a log's.
+/// Nothing for a directory that is not a log's, such as the barrier.
 std::optional<LogDirectoryName> parse_log_directory(std::string_view name);
 /// What a log's directory is renamed to before its files go.
 std::string deleted_directory_name(const TopicPartition& log, uint64_t unique);

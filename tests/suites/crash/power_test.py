@@ -99,7 +99,7 @@ class PowerCut(unittest.TestCase):
             with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as tracer:
                 self.assertIn("attached", tracer.stderr.readline())
                 wire.send_produce("t", load.MAKERS[0].batch(b"during"))
-                self.assertTrue(any(".ottla-journal" in line or ".ottla-commits" in line for line in tracer.stderr))
+                self.assertTrue(any("ottla-journal/journal" in line or "ottla-journal/commits" in line for line in tracer.stderr))
                 disk.cut_off()
                 tracer.terminate()
                 tracer.communicate()

@@ -26,7 +26,7 @@ PATIENCE_SECONDS = 60
 
 def has_shared_commits(data):
     with contextlib.suppress(FileNotFoundError):
-        content = (data / ".ottla-commits").read_bytes()
+        content = (data / "ottla-journal/commits").read_bytes()
         return content.count(b"OTTLAP01") > 200
     return False
 
@@ -77,7 +77,7 @@ class OnVolume(unittest.TestCase):
             self.volume.limit(LIMITS)
         print(f"{kind}: {work.check()} batches, seed {load.SEED}")
         broker.stop()
-        self.assertNotIn(".ottla-commits", os.listdir(broker.data))
+        self.assertNotIn("ottla-journal", os.listdir(broker.data))
         work.check_files(broker.data)
         self.doCleanups()
 

@@ -34,8 +34,8 @@ def segments(data):
     return {str(path): path.read_bytes() for path in sorted(pathlib.Path(data).glob(f"{TOPIC}-0/*.log"))}
 
 
-def journals(data):
-    return sorted(path for path in pathlib.Path(data).iterdir() if path.name.startswith(".ottla-"))
+def guard(data):
+    return sorted(path for path in pathlib.Path(data).glob("ottla[-+]*") if path.is_dir())
 
 
 def killed(directory, saved):
@@ -46,9 +46,9 @@ def killed(directory, saved):
         wire.close()
         write(broker, b"before")
         broker.kill()
-        assert any("journal" in path.name for path in journals(broker.data)), "there is no journal"
-        for path in journals(broker.data):
-            shutil.copy2(path, saved)
+        assert any(pathlib.Path(broker.data).glob("ottla-journal/journal-*")), "there is no journal"
+        for path in guard(broker.data):
+            shutil.copytree(path, os.path.join(saved, path.name))
         done = subprocess.run([os.environ["OTTLA"], "storage", "close", broker.data], capture_output=True, text=True)
         equal(0, done.returncode, f"exit code of storage close ({done.stderr})")
 
@@ -59,7 +59,7 @@ def start_refused(directory, data):
     done = subprocess.run(suite.target(directory=directory).command(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, timeout=LIMIT_SECONDS)
     assert done.returncode > 0, f"it ended with {done.returncode}: {done.stdout}"
-    assert f"{TOPIC}-0" in done.stdout or ".ottla-journal" in done.stdout, f"it names no file: {done.stdout}"
+    assert f"{TOPIC}-0" in done.stdout or "ottla-journal" in done.stdout, f"it names no file: {done.stdout}"
     equal(before, segments(data), "the segments")
 
 
@@ -75,16 +75,13 @@ def run(checks):
                 found = stored(kafka)
                 kafka.stop()
         for guarded in (False, True):
-            with checks.check(f"its old journal is refused by name, {'with' if guarded else 'without'} the guard"):
-                for path in pathlib.Path(saved).iterdir():
-                    shutil.copy2(path, data)
-                if guarded:
-                    os.mkdir(os.path.join(data, ".ottla"))
+            with checks.check(f"its old journal is refused by name, {'with' if guarded else 'without'} the barrier"):
+                for path in pathlib.Path(saved).glob("*" if guarded else "ottla-journal"):
+                    shutil.copytree(path, os.path.join(data, path.name), dirs_exist_ok=True)
                 start_refused(directory, data)
         with checks.check("and without it everything is there"):
-            for path in journals(data):
-                path.unlink()
-            shutil.rmtree(os.path.join(data, ".ottla"), ignore_errors=True)
+            for path in guard(data):
+                shutil.rmtree(path)
             with suite.target(directory=directory) as broker:
                 equal(found, stored(broker), "batches after Apache Kafka")
                 broker.stop()

@@ -32,9 +32,9 @@ protected:
         return state("t", 1).leader_id == 1;
     }
     /// As `ottla storage close` on node 1.
-    Status close_offline() {
+    Status close_offline(const storage::CloseOptions& options = {}) {
         process(1).start();
-        auto closing = storage::close_directories(process(1).ports(0), {"/data"});
+        auto closing = storage::close_directories(process(1).ports(0), {"/data"}, {}, options);
         Status closed = sim::run(world_, process(1).runtime(0), std::move(closing));
         process(1).kill();
         return closed;
@@ -108,11 +108,11 @@ TEST_F(EligibleReplica, DoesNotLeadFromACorruptDirectoryThatWasClosedOffline) {
 
 TEST_F(EligibleReplica, DoesNotLeadAfterTheOperatorGaveUpItsJournal) {
     lose_both({}, 12s);
-    remove_files("/data/.ottla-journal-");
+    remove_files("/data/ottla-journal/journal-");
     const Status closed = close_offline();
     ASSERT_FALSE(closed);
-    ASSERT_TRUE(closed.error().detail.contains("remove /data/.ottla-catalogue-*"));
-    remove_files("/data/.ottla-catalogue-");
+    ASSERT_TRUE(closed.error().detail.contains("`ottla storage close /data --accept-loss`"));
+    ASSERT_TRUE(close_offline({.accepts_loss = true}));
     EXPECT_FALSE(leads_after_a_start());
 
     boot(kObserver);

@@ -43,7 +43,7 @@ protected:
     void restart_without_opening() {
         for (const int32_t id : {1, 2, 3}) process(id).kill();
         for (const std::string& path : disk(1).files()) {
-            if (path.contains(".ottla-catalogue")) ASSERT_TRUE(disk(1).unlink(path));
+            if (path.contains("ottla-journal/catalogue")) ASSERT_TRUE(disk(1).unlink(path));
         }
         disk(1).plan(
             {.of_file = false, .name_kind = FileSystemOp::Kind::list, .path = "/data/t-0"});
@@ -189,7 +189,7 @@ TEST_F(DamagedReplica, ALogThatLacksSpaceForItsIndexesIsOpenedWhenThereIsSome) {
     fill();
     process(1).kill();
     for (const std::string& path : disk(1).files()) {
-        if (path.contains(".ottla-catalogue") || path.ends_with("index")) {
+        if (path.contains("ottla-journal/catalogue") || path.ends_with("index")) {
             ASSERT_TRUE(disk(1).unlink(path));
         }
     }

@@ -2,6 +2,7 @@
 ottla_tests(directory/meta_properties_test.cc directory/recovery_test.cc journal/disk_room_test.cc
     journal/journal_files_test.cc journal/journal_format_test.cc read/damage_test.cc state/log_ends_test.cc
     log/log_role_test.cc log/log_soak_test.cc directory/log_store_test.cc)
+ottla_tests(directory/guard_test.cc)
 ottla_tests(directory/replayed_file_test.cc directory/restart_damage_test.cc directory/restart_test.cc
     state/flush_state_test.cc disk/offset_checkpoint_test.cc log/transactions_test.cc segment/catalogue_test.cc
     segment/crc_walk_test.cc segment/formats_test.cc segment/leader_epochs_test.cc directory/replay_sync_test.cc

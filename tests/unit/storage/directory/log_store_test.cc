@@ -26,7 +26,7 @@ Values append_some(StoreBench& bench, Log& log, int count, const std::string& wh
 
 std::string first_journal(StoreBench& bench) {
     for (const std::string& path : bench.bench.disk().files()) {
-        if (path.find(".ottla-journal-") != std::string::npos) return path;
+        if (path.find("ottla-journal/journal-") != std::string::npos) return path;
     }
     return {};
 }
@@ -76,6 +76,7 @@ TEST(LogStore, ACleanlyStoppedDirectoryHoldsKafkasFilesAndTwoPlainOnes) {
                         "empty-3/partition.metadata",
                         "log-start-offset-checkpoint",
                         "meta.properties",
+                        "ottla-stamp",  // Ours too.
                         "recovery-point-offset-checkpoint",
                         "replication-offset-checkpoint",
                         "t-0/00000000000000000000.index",
@@ -93,7 +94,7 @@ TEST(LogStore, ACleanlyStoppedDirectoryHoldsKafkasFilesAndTwoPlainOnes) {
                         "t-0/leader-epoch-checkpoint",
                         "t-0/partition.metadata"};
     EXPECT_EQ(names, golden);
-    EXPECT_FALSE(bench.bench.disk().exists(kDirectory + "/.ottla"));
+    EXPECT_FALSE(bench.bench.disk().exists(kDirectory + "/ottla-journal"));
     EXPECT_EQ(bench.bench.disk().contents(kDirectory + "/.kafka_cleanshutdown"),
               "{\"version\":0,\"brokerEpoch\":77}");
     EXPECT_EQ(bench.bench.disk().contents(kDirectory + "/recovery-point-offset-checkpoint"),
@@ -106,10 +107,10 @@ TEST(LogStore, TheGuardIsThereWhileWeRunAndAfterAKill) {
     StoreBench bench;
     bench.start();
     append_some(bench, bench.create("t"), 1);
-    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/.ottla"));
+    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/ottla-journal"));
     EXPECT_FALSE(bench.bench.disk().exists(kDirectory + "/.kafka_cleanshutdown"));
     bench.power_cut();
-    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/.ottla"));
+    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/ottla-journal"));
 }
 
 TEST(LogStore, CloseDirectoryMakesAKilledDirectoryClean) {
@@ -120,7 +121,7 @@ TEST(LogStore, CloseDirectoryMakesAKilledDirectoryClean) {
     const Status closed =
         bench.bench.run(close_directories(bench.ports(), {kDirectory}, bench.settings));
     ASSERT_TRUE(closed) << closed.error().detail;
-    EXPECT_FALSE(bench.bench.disk().exists(kDirectory + "/.ottla"));
+    EXPECT_FALSE(bench.bench.disk().exists(kDirectory + "/ottla-journal"));
     EXPECT_TRUE(first_journal(bench).empty());
     bench.kill();
     bench.start();
@@ -237,7 +238,7 @@ TEST(LogStore, WhatARecycledJournalFileHeldBeforeIsNotReplayed) {
     bench.wait_until_durable(log);
     size_t journals = 0;
     for (const std::string& path : bench.bench.disk().files()) {
-        if (path.find(".ottla-journal-") != std::string::npos) ++journals;
+        if (path.find("ottla-journal/journal-") != std::string::npos) ++journals;
     }
     EXPECT_LE(journals, 9U);
     bench.power_cut();
@@ -254,7 +255,8 @@ TEST(LogStore, BytesThatSomebodyElseWroteAreNotReplayedOver) {
     const Buffer other = make_batch(bench.codecs, "written by another broker, longer than ours");
     bench.bench.disk().put(kDirectory + "/t-0/00000000000000000000.log", other.text());
     // Nobody starts on the guard: whoever wrote took it away.
-    ASSERT_TRUE(bench.bench.run(bench.ports().files.remove_directory(kDirectory + "/.ottla")));
+    ASSERT_TRUE(
+        bench.bench.disk().unlink(join_path(kDirectory, kBarrierFolder) + "/partition.metadata"));
     const Status booted = bench.bench.run(bench.boot());
     ASSERT_FALSE(booted);
     EXPECT_EQ(booted.error().code, ErrorCode::corrupt);
@@ -268,7 +270,7 @@ TEST(LogStore, AfterAFailedSyncNothingInDoubtIsAcknowledgedAndTheDirectoryIsOffl
     const Values wanted = append_some(bench, log, 3);
     sim::PlannedFailure failure;
     failure.file_kind = FileOp::Kind::sync;
-    failure.path = ".ottla-journal";
+    failure.path = "ottla-journal/journal";
     bench.bench.disk().plan(failure);
     ASSERT_TRUE(bench.append(log, "in doubt"));
     bench.run_for(std::chrono::seconds(20));  // Later syncs would succeed.

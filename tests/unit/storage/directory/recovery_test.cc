@@ -3,6 +3,7 @@
 // end left. Each was a bug once.
 #include <gtest/gtest.h>
 
+#include "storage/directory/close_directories.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/journal/journal_format.h"
 #include "storage/log/log_instance.h"
@@ -101,7 +102,7 @@ TEST(Recovery, WhatItAppliedOnceIsInTheJournalWhenThePowerGoesMeanwhile) {
         Log& log = bench.create("t");
         append_durably(bench, log, {"one", "two"});
         flush(bench, log);
-        fail_sync_of(bench, ".ottla-journal-0");
+        fail_sync_of(bench, "ottla-journal/journal-0");
         ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{1})));
         ASSERT_TRUE(bench.append(log, "another two, and longer"));
         bench.wait_until_durable(log);
@@ -137,7 +138,7 @@ void go_round(StoreBench& bench, Values& wanted) {
 std::vector<std::string> journal_files(StoreBench& bench) {
     std::vector<std::string> found = bench.bench.disk().files();
     std::erase_if(found, [](const std::string& path) {
-        return path.find("/.ottla-journal-") == std::string::npos;
+        return path.find("/ottla-journal/journal-") == std::string::npos;
     });
     return found;
 }
@@ -188,7 +189,8 @@ TEST(Recovery, AJournalFileThatIsGoneIsMissedByName) {
         }
         ++refused;
         EXPECT_EQ(booted.error().code, ErrorCode::corrupt) << booted.error().detail;
-        EXPECT_TRUE(booted.error().detail.contains(".ottla-journal-")) << booted.error().detail;
+        EXPECT_TRUE(booted.error().detail.contains("ottla-journal/journal-"))
+            << booted.error().detail;
     }
     EXPECT_GT(refused, 0);
 }
@@ -227,7 +229,8 @@ TEST(Recovery, AWholeJournalThatIsGoneIsMissedByTheCatalogue) {
     EXPECT_TRUE(booted.error().detail.contains("it is now missing")) << booted.error().detail;
     // Whoever accepts that goes on with what the segments have.
     bench.kill();
-    ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(kDirectory + "/.ottla-catalogue-0")));
+    ASSERT_TRUE(bench.bench.run(
+        close_directories(bench.ports(), {kDirectory}, bench.settings, {.accepts_loss = true})));
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t")), (Values{"one", "two"}));
 }
@@ -358,8 +361,8 @@ TEST(Recovery, AMarkerThatWasNeverFinishedRetiresNoJournal) {
     const Buffer marker = Buffer::copy_of(fmt::format("{:016x}\n", journal));
     ASSERT_TRUE(bench.append(log, "two"));
     bench.wait_until_durable(log);
-    ASSERT_TRUE(
-        bench.bench.run(bench.bench.files().put(kDirectory + "/.ottla-retired-0.tmp", marker)));
+    ASSERT_TRUE(bench.bench.run(
+        bench.bench.files().put(kDirectory + "/ottla-journal/retired-0.tmp", marker)));
     bench.kill();
     bench.start();
     ASSERT_NE(bench.find("t"), nullptr);
@@ -381,7 +384,7 @@ TEST(Recovery, ALogStartThatAFullJournalLostTakesNoBytesThatTheNextStartMisses) 
     for (int i = 0; i < 1000; ++i) {
         bench.bench.disk().plan({.of_file = true,
                                  .file_kind = FileOp::Kind::write,
-                                 .path = ".ottla-journal-",
+                                 .path = "ottla-journal/journal-",
                                  .error = ErrorCode::no_space});
     }
     ASSERT_TRUE(log.delete_before(Offset{1}));
@@ -516,7 +519,7 @@ TEST(Log, SegmentsGoOnlyAsFarAsTheDurableLogStart) {
     const std::string index = log.path() + "/" + offset_file_name(Offset{0}, kOffsetIndexSuffix);
     while (bench.bench.disk().contents(index)) bench.bench.world.step();
     // The lane is at work, and the next log start never becomes durable.
-    fail_sync_of(bench, ".ottla-journal-0");
+    fail_sync_of(bench, "ottla-journal/journal-0");
     ASSERT_TRUE(log.delete_before(Offset{7}));
     bench.run_for(100ms);
     ASSERT_TRUE(log.is_offline());

@@ -132,7 +132,7 @@ TEST(Restart, EpochsThatAFullDiskKeptFromTheirFileAreThoseOfTheBatches) {
     for (int i = 0; i < 100; ++i) {
         bench.bench.disk().plan({.of_file = true,
                                  .file_kind = FileOp::Kind::write,
-                                 .path = ".ottla-journal-0",
+                                 .path = "ottla-journal/journal-0",
                                  .error = ErrorCode::no_space});
     }
     ASSERT_TRUE(bench.append(*bench.find("t"), "in doubt"));

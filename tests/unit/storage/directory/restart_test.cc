@@ -19,8 +19,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const std::string kCatalogue = kDirectory + "/.ottla-catalogue-0";
-const std::string kRecovered = kDirectory + "/" + std::string(kRecoveredCatalogue);
+const std::string kCatalogue = kDirectory + "/ottla-journal/catalogue-0";
+const std::string kRecovered = StateLocation::guard(kDirectory).path(kRecoveredCatalogue);
 
 void fail_next(StoreBench& bench, FileSystemOp::Kind kind, std::string path) {
     bench.bench.disk().plan({.of_file = false,
@@ -84,15 +84,13 @@ TEST(Restart, ALogThatTheJournalDoesNotSpeakOfIsNotLookedAt) {
     append_durably(bench, log, wanted);
     forget(bench);
     bench.kill();
-    constexpr std::array kKinds = {FileSystemOp::Kind::open, FileSystemOp::Kind::list,
-                                   FileSystemOp::Kind::status};
+    constexpr std::array kKinds = {FileSystemOp::Kind::open, FileSystemOp::Kind::list};
     for (const auto kind : kKinds) fail_next(bench, kind, "/t-0");
     bench.start();
     ASSERT_NE(bench.find("t"), nullptr);
     EXPECT_EQ(bench.find("t")->log_end(), Offset{3});
     const std::string file = kDirectory + "/t-0/00000000000000000000.log";
     EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::open, file));
-    EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::status, file));
     EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::list, kDirectory + "/t-0"));
     EXPECT_EQ(bench.values(*bench.find("t")), wanted);
     append_durably(bench, *bench.find("t"), {"four"});
@@ -294,7 +292,7 @@ TEST(Restart, WhatACrashLeftOfACatalogueIsRemoved) {
     bench.start();
     append_durably(bench, bench.create("t"), {"one"});
     bench.kill();
-    const std::string torn = kDirectory + "/.ottla-catalogue-3.tmp";
+    const std::string torn = kDirectory + "/ottla-journal/catalogue-3.tmp";
     bench.bench.disk().put(torn, "half of");
     bench.start();
     EXPECT_FALSE(bench.bench.disk().contents(torn));

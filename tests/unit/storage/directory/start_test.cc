@@ -28,7 +28,7 @@ Values append_some(StoreBench& bench, int count, size_t bytes) {
 }
 
 bool is_journal(const std::string& path) {
-    return path.find("/.ottla-journal-") != std::string::npos;
+    return path.find("/ottla-journal/journal-") != std::string::npos;
 }
 
 uint64_t bytes_of_journals(StoreBench& bench) {
@@ -126,7 +126,7 @@ TEST(Start, WhatIsWrittenBeforeItIsSyncedIsAcknowledgedBehindThat) {
     ASSERT_TRUE(bench.append(log, "new"));
     bench.run_for(20s);  // Several checkpoints would have been made.
     EXPECT_EQ(log.durable_end(), Offset{2});
-    EXPECT_FALSE(bench.bench.disk().contents(kDirectory + "/.ottla-catalogue-0"));
+    EXPECT_FALSE(bench.bench.disk().contents(kDirectory + "/ottla-journal/catalogue-0"));
     ASSERT_TRUE(bench.bench.run(bench.finish_boot()));
     bench.wait_until_durable(log);
     EXPECT_EQ(log.durable_end(), Offset{3});
@@ -187,7 +187,7 @@ TEST(Start, AJournalThatFindsNoSpaceForItsFirstFileBeginsLater) {
     bench.bench.disk().plan({.of_file = true,
                              .file_kind = FileOp::Kind::allocate,
                              .name_kind = FileSystemOp::Kind::open,
-                             .path = ".ottla-journal-0",
+                             .path = "ottla-journal/journal-0",
                              .error = ErrorCode::no_space});
     ASSERT_TRUE(bench.bench.run(bench.finish_boot()));
     EXPECT_EQ(bench.disk_full, 1);

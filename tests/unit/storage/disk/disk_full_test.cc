@@ -259,7 +259,7 @@ TEST_F(DiskFull, AJournalThatMeetsAFullDiskAcknowledgesNothingAndGoesOnWhenThere
     sim::PlannedFailure failure;
     failure.of_file = true;
     failure.file_kind = FileOp::Kind::write;
-    failure.path = ".ottla-journal-";
+    failure.path = "ottla-journal/journal-";
     failure.error = ErrorCode::no_space;
     for (int i = 0; i < 3; ++i) bench.bench.disk().plan(failure);
     EXPECT_TRUE(append(log, std::string(30'000, 'd')));
@@ -308,7 +308,7 @@ TEST_F(DiskFull, ASyncThatFailsForWantOfSpaceIsFinal) {
     sim::PlannedFailure failure;
     failure.of_file = true;
     failure.file_kind = FileOp::Kind::sync;
-    failure.path = ".ottla-journal-";
+    failure.path = "ottla-journal/journal-";
     failure.error = ErrorCode::no_space;
     bench.bench.disk().plan(failure);
     EXPECT_TRUE(bench.append(log, "in doubt"));
@@ -334,7 +334,7 @@ TEST_F(DiskFull, AJournalInShortSpaceGoesRoundInItsSmallFiles) {
     }
     uint64_t journals = 0;
     for (const std::string& path : bench.bench.disk().files()) {
-        if (path.find(".ottla-journal-") == std::string::npos) continue;
+        if (path.find("ottla-journal/journal-") == std::string::npos) continue;
         journals += bench.bench.disk().contents(path)->size();
     }
     EXPECT_LE(journals, kReserve / 2);

@@ -131,7 +131,7 @@ TEST(DirectWrite, AJournalThatMayNotGrowKeepsItsNumberOfFiles) {
     writing.settings.journal_file_bytes = uint64_t{1} << 50U;  // No disk has space for that.
     writing.config.segment_bytes = 120'000;
     writing.restart();
-    const auto is_journal = [](const std::string& path) { return path.contains("ottla-journal"); };
+    const auto is_journal = [](const std::string& path) { return path.contains("/journal-"); };
     for (size_t i = 0; i < 600; ++i) writing.write(1, 15'000 + (i * 997 % 20'000));
     EXPECT_GT(writing.direct_bytes, 0U);
     EXPECT_LE(std::ranges::count_if(writing.bench.disk().files(), is_journal), 4);
@@ -166,7 +166,7 @@ bool starts_after_a_lone_direct_write(TestFaults faults) {
         writing.write(1);
         writing.run_for(5ms);
     }
-    writing.bench.disk().faults.slow_under = kDirectory + "/.ottla-journal";
+    writing.bench.disk().faults.slow_under = kDirectory + "/ottla-journal/journal";
     writing.send();
     writing.run_for(5ms);
     EXPECT_GE(writing.file_size(), writing.log->size_bytes());

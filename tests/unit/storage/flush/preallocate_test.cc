@@ -192,7 +192,7 @@ TEST_F(Preallocate, WithoutAPictureZerosAreCutAndAreNoDamage) {
         }
         other.kill();
         // Nothing knows where the files end but they themselves; all is walked.
-        const std::string catalogue = kDirectory + "/.ottla-catalogue-0";
+        const std::string catalogue = kDirectory + "/ottla-journal/catalogue-0";
         ASSERT_TRUE(other.bench.disk().flip_bit(catalogue, 40, 1));
         other.start();
         Log& stood = *other.find("t");

@@ -40,7 +40,7 @@ struct RelaxedBench : StoreBench {
         start();
         return values(*find("relaxed"));
     }
-    bool has_pending_file() { return bench.disk().exists(kDirectory + "/.ottla-pending-0"); }
+    bool has_pending_file() { return bench.disk().exists(kDirectory + "/ottla-journal/pending-0"); }
 
     Log* synced = nullptr;
     Log* relaxed = nullptr;
@@ -135,11 +135,11 @@ TEST(PendingFile, AnAppendDuringRecoveryLeavesTheOldFileToTheReplay) {
     bench.write(10, 100);
     bench.kill();
     ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
-    const auto replayed = bench.bench.disk().contents(kDirectory + "/.ottla-pending-0");
+    const auto replayed = bench.bench.disk().contents(kDirectory + "/ottla-journal/pending-0");
     bench.relaxed = bench.find("relaxed");
     ASSERT_TRUE(bench.append(*bench.relaxed, bench.sent.emplace_back("early")));
     bench.run_for(100ms);
-    EXPECT_TRUE(bench.bench.disk().contents(kDirectory + "/.ottla-pending-0") == replayed);
+    EXPECT_TRUE(bench.bench.disk().contents(kDirectory + "/ottla-journal/pending-0") == replayed);
     ASSERT_TRUE(bench.bench.run(bench.finish_boot()));
     bench.write(10, 100);
     bench.kill();
@@ -149,7 +149,7 @@ TEST(PendingFile, AnAppendDuringRecoveryLeavesTheOldFileToTheReplay) {
 TEST(PendingFile, WithoutACopyARecordWaitsForItsCommit) {
     RelaxedBench bench;
     bench.write(3, 100);
-    bench.bench.disk().plan({.file_kind = FileOp::Kind::write, .path = ".ottla-pending"});
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::write, .path = "ottla-journal/pending"});
     for (const size_t bytes : {100UZ, 600'000UZ}) {
         const int before = bench.commits;
         bench.write(1, bytes);
@@ -165,7 +165,7 @@ TEST(PendingFile, NoRecordIsAcknowledgedBehindAPieceThatFailed) {
     RelaxedBench bench;
     bench.write(5, 100);
     bench.bench.disk().faults.sync = 10s;
-    bench.bench.disk().plan({.file_kind = FileOp::Kind::write, .path = ".ottla-pending"});
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::write, .path = "ottla-journal/pending"});
     for (const char* value : {"in the failed piece", "in the next group"}) {
         ASSERT_TRUE(bench.append(*bench.relaxed, value));
         bench.run_for(100ms);
@@ -185,7 +185,7 @@ TEST(PendingFile, TakesNoDescriptorThatSegmentsNeed) {
         ASSERT_TRUE(bench.append(log, "v"));
         bench.run_for(100ms);
     }
-    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/.ottla-pending-0"));
+    EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/ottla-journal/pending-0"));
 }
 
 TEST(PendingFile, ExistsOnlyWhileARelaxedLogIsServed) {
@@ -195,7 +195,7 @@ TEST(PendingFile, ExistsOnlyWhileARelaxedLogIsServed) {
     EXPECT_FALSE(bench.has_pending_file());
     const auto newest_version = [&bench] {
         const std::string journal =
-            *bench.bench.disk().contents(kDirectory + "/.ottla-journal-0-0");
+            *bench.bench.disk().contents(kDirectory + "/ottla-journal/journal-0-0");
         return read_group_header(as_bytes(journal).subspan(journal.rfind("OTTLAJ01")))->version;
     };
     EXPECT_EQ(newest_version(), 2);

@@ -40,7 +40,7 @@ struct Sharing : StoreBench {
     }
     ~Sharing() override { bench.process.kill(); }
 
-    static std::string path() { return join_path(kDirectory, kSharedCommitFile); }
+    static std::string path() { return StateLocation::guard(kDirectory).path(kSharedCommitFile); }
     /// 5,000 a second. Returns the device's operations.
     uint64_t write(size_t records) {
         bench.disk().usage.operations = 0;
@@ -140,7 +140,7 @@ TEST(SharedCommits, AFailedSyncTakesTheDirectoryOfflineOnEveryShard) {
 bool overtakes_unshared_entry(TestFaults faults) {
     Sharing sharing(2, 1, 1ms, faults);
     sharing.write(1000);
-    sharing.bench.disk().faults.slow_under = join_path(kDirectory, kJournalPrefix);
+    sharing.bench.disk().faults.slow_under = StateLocation::guard(kDirectory).path(kJournalPrefix);
     sharing.create("other");
     const Offset before = sharing.logs[0]->log_end();
     sharing.write(100);

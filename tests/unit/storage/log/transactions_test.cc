@@ -236,7 +236,7 @@ TEST(Transactions, AMissingIndexIsBuiltAgainAfterACrash) {
     ASSERT_TRUE(bench.bench.run(bench.store->checkpoint()));
     bench.kill();
     // The catalogue vouches for them: without it every segment is walked.
-    ASSERT_TRUE(bench.bench.disk().flip_bit(kDirectory + "/.ottla-catalogue-0", 50, 1));
+    ASSERT_TRUE(bench.bench.disk().flip_bit(kDirectory + "/ottla-journal/catalogue-0", 50, 1));
     for (const std::string& path : bench.bench.disk().files()) {
         if (path.ends_with("index")) EXPECT_TRUE(bench.bench.disk().unlink(path));
     }

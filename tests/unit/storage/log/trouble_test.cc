@@ -231,7 +231,8 @@ TEST_F(SeveralDirectories, OneThatFailsASyncIsOfflineWhileTheOtherServesAndBothC
         ASSERT_TRUE(append_one(right));
         bench.world.run_for(1s);
         ASSERT_EQ(right.durable_end(), Offset{1});
-        bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = broken + "/.ottla-journal"});
+        bench.disk().plan(
+            {.file_kind = FileOp::Kind::sync, .path = broken + "/ottla-journal/journal"});
         Log& lost = broken == kPaths[0] ? left : right;
         Log& well = broken == kPaths[0] ? right : left;
         ASSERT_TRUE(append_one(lost));
@@ -310,7 +311,7 @@ TEST_F(Sweep, OfACleanStopThatLosesAFileIsFoundAndTheGuardStays) {
         lose_on_write_back(kDirectory + "/t-5/" + offset_file_name(named, suffix));
         EXPECT_FALSE(bench.bench.run(bench.stop())) << suffix;
         const auto entries = bench.bench.run(bench.ports().files.list(kDirectory));
-        EXPECT_EQ(std::ranges::count(*entries, ".ottla", &DirectoryEntry::name), 1);
+        EXPECT_EQ(std::ranges::count(*entries, "ottla-journal", &DirectoryEntry::name), 1);
         bench.bench.disk().faults = {};
         bench.power_cut(kNothing);
         bench.start();

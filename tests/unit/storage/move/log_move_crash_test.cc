@@ -120,7 +120,7 @@ TEST(Kill, OfAMoveAnywhereAndACloseOfBothDirectoriesLeaveOneLog) {
             bench.bench.run(close_directories(bench.ports(), {kFrom, kTo}, bench.settings));
         ASSERT_TRUE(closed) << events << ": " << closed.error().detail;
         EXPECT_EQ(bench.count_files("-future"), 0U) << events;
-        EXPECT_EQ(bench.count_files(".ottla-journal"), 0U) << events;
+        EXPECT_EQ(bench.count_files("ottla-journal/journal"), 0U) << events;
         const bool from = bench.count_files(kFrom + "/t-0/") > 0;
         const bool to = bench.count_files(kTo + "/t-0/") > 0;
         EXPECT_FALSE(from && to) << events << ": Kafka refuses a log in two directories";

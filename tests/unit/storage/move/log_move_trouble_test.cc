@@ -67,7 +67,7 @@ TEST(LogMove, DoesNotTakeOverBetweenTheNewEndAndTheNewStartOfARestart) {
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
     ASSERT_TRUE(bench.append(log, "in the same group"));
-    bench.bench.disk().faults.slow_under = kFrom + "/.ottla-journal";
+    bench.bench.disk().faults.slow_under = kFrom + "/ottla-journal/journal";
     const auto restart = [](Log& restarted) -> Task<> {
         const Status done = co_await restarted.restart_at(Offset{100});
         EXPECT_TRUE(done);
@@ -88,7 +88,8 @@ TEST(LogMove, ToADirectoryThatFailsLeavesTheLogWhereItIs) {
     Values wanted = append_values(bench, log, 5);
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
-    bench.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = kTo + "/.ottla-journal"});
+    bench.bench.disk().plan(
+        {.file_kind = FileOp::Kind::sync, .path = kTo + "/ottla-journal/journal"});
     wanted.push_back("more");
     ASSERT_TRUE(bench.append(log, wanted.back()));
     bench.run_for(1s);
@@ -118,7 +119,8 @@ TEST(LogMove, ThatACrashCutOffLeavesNoCopyOfADeletedLogBehindACleanStop) {
     append_values(bench, log, 5);
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
-    bench.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = kTo + "/.ottla-journal"});
+    bench.bench.disk().plan(
+        {.file_kind = FileOp::Kind::sync, .path = kTo + "/ottla-journal/journal"});
     ASSERT_TRUE(bench.append(log, "more"));
     bench.run_for(1s);
     ASSERT_EQ(bench.failed, std::vector<std::string>{kTo});
@@ -202,7 +204,8 @@ TEST(LogMove, FromADirectoryThatFailsIsTakenUpByTheNextStart) {
     const Values wanted = append_values(bench, log, 5);
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
-    bench.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = kFrom + "/.ottla-journal"});
+    bench.bench.disk().plan(
+        {.file_kind = FileOp::Kind::sync, .path = kFrom + "/ottla-journal/journal"});
     ASSERT_TRUE(bench.append(log, "in doubt"));
     bench.run_for(1s);
     EXPECT_TRUE(log.is_offline());
@@ -247,7 +250,7 @@ TEST(LogMove, IsTakenUpAfterACleanStopInItsMiddle) {
     bench.run_for(1s);
     bench.clean_stop();
     EXPECT_GT(bench.count_files("-future/00000000000000000000.log"), 0U);
-    EXPECT_EQ(bench.count_files(".ottla-journal"), 0U);
+    EXPECT_EQ(bench.count_files("ottla-journal/journal"), 0U);
     bench.observes = false;
     bench.start();
     EXPECT_EQ(bench.found_copies, 1U);

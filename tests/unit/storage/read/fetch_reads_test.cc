@@ -482,20 +482,26 @@ TEST(MappedRead, UnsyncedBytesThatEndInTheBaseOffsetOfTheNextBatchAreNotCalledCo
 
 /// The truncated batch has the right offset, checksum and epoch, so no check of a read would reject it.
 TEST(MappedRead, AFailedWriteBackDoesNotBringATruncatedBatchBack) {
-    Fetching fetching;
-    fetching.write(2, 'a', 500);
-    ASSERT_TRUE(fetching.bench.run(fetching.store->checkpoint()));
-    ASSERT_TRUE(fetching.bench.run(fetching.log->truncate_to(Offset{1})));
-    sim::DiskFaults& faults = fetching.bench.disk().faults;
-    faults.only_under = kDirectory + "/topic-0/0";
-    faults.early_write_back_error = faults.eviction = 1'000'000;
-    fetching.write(1, 'b', 500);
-    fetching.write(22, 'b');
-    ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
-    const auto read = fetching.bench.run(
-        fetching.log->read_cold(Offset{1}, kFetchBytes, Offset{2}, true, ReadUse::fetch_unread));
-    ASSERT_FALSE(read);
-    EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
+    int failed_reads = 0;
+    // The seed decides which sectors the failed write-back loses.
+    for (uint64_t seed = 1; seed <= 8; ++seed) {
+        Fetching fetching(4 * kHugePageBytes, seed);
+        fetching.write(2, 'a', 500);
+        ASSERT_TRUE(fetching.bench.run(fetching.store->checkpoint()));
+        ASSERT_TRUE(fetching.bench.run(fetching.log->truncate_to(Offset{1})));
+        sim::DiskFaults& faults = fetching.bench.disk().faults;
+        faults.only_under = kDirectory + "/topic-0/0";
+        faults.early_write_back_error = faults.eviction = 1'000'000;
+        fetching.write(1, 'b', 500);
+        fetching.write(22, 'b');
+        ASSERT_TRUE(fetching.log->is_cold(Offset{1}));
+        const auto read = fetching.bench.run(fetching.log->read_cold(
+            Offset{1}, kFetchBytes, Offset{2}, true, ReadUse::fetch_unread));
+        if (read) EXPECT_TRUE(read->bytes.flatten().text().contains(std::string(500, 'b'))) << seed;
+        if (!read) EXPECT_EQ(read.error().code, ErrorCode::kafka_storage_error);
+        failed_reads += read ? 0 : 1;
+    }
+    EXPECT_GT(failed_reads, 0);
 }
 
 TEST(HotTail, StaysWithinItsBudgetAndIsFreedWhenWritesStop) {
