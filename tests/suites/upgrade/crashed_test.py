@@ -17,7 +17,7 @@ OLD = old_release.program()
 MAKERS = (load.Maker(0, 64, b"x" * 1000), load.Maker(0, 1, b"small"))
 PARTITIONS = range(8)
 # The newest journal format that the old release reads and writes.
-OLD_FORMAT = {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4}[old_release.RELEASE]
+OLD_FORMAT = {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 4}[old_release.RELEASE]
 # The settings that lead to each format. Format 4 also needs a slow disk, on which shards share their commits.
 SETTINGS = {
     1: [],
@@ -48,7 +48,8 @@ class EitherVersion(Broker):
 
 def newest_format(broker):
     """Of all groups in the journals (docs/FORMATS.md)."""
-    contents = [path.read_bytes() for path in pathlib.Path(broker.data).glob(".ottla-journal*")]
+    patterns = ("ottla-journal/journal-*", ".ottla-journal-*")
+    contents = [path.read_bytes() for pattern in patterns for path in pathlib.Path(broker.data).glob(pattern)]
     versions = [version for one in contents for version in re.findall(rb"OTTLAJ01.{36}(..)", one, re.DOTALL)]
     return max(1, *map(int.from_bytes, versions))
 
@@ -100,21 +101,35 @@ class AfterACrash(unittest.TestCase):
     def expect_refusal(self, broker):
         before = files(broker.data)
         broker.program = [OLD]
-        refused = run(*broker.command(), check=False)
-        self.assertNotEqual(refused.returncode, 0)
-        self.assertIn(b"journal", refused.stdout + refused.stderr)
-        if old_release.RELEASE == "0.3.0":
-            # That release takes a newer format for corruption, and withdraws its proof that no record was lost.
-            del before[pathlib.Path(broker.data, ".ottla-incarnation")]
+        for command in (broker.command(), [OLD, "storage", "close", broker.data]):
+            refused = run(*command, check=False)
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertIn(b"ottla+needs-0.6.0", refused.stdout + refused.stderr)
         self.assertEqual(files(broker.data), before)
 
-    def test_the_old_version_replays_each_format_or_refuses_it_and_changes_nothing(self):
+    def test_the_old_version_refuses_each_format_and_changes_nothing(self):
         for journal_format in range(2, max(SETTINGS) + 1):
             with self.subTest(format=journal_format), EitherVersion(OTTLA, journal_format) as broker:
                 sent = write_and_kill(broker)
-                if journal_format > OLD_FORMAT:
-                    self.expect_refusal(broker)
-                    broker.start_as(OTTLA)
-                    broker.stop()
+                self.expect_refusal(broker)
+                broker.start_as(OTTLA)
+                broker.stop()
                 broker.start_as(OLD)
                 self.assertEqual(stored(broker), sent)
+
+    def test_the_old_version_refuses_a_copy_without_the_hidden_files(self):
+        with EitherVersion(OTTLA, 2) as broker:
+            sent = write_and_kill(broker)
+            run("bash", "-c", 'cd "$0" && mv data old && mkdir data && cp -r old/* data', broker.directory)
+            pathlib.Path(broker.data, ".lock").touch()
+            self.expect_refusal(broker)
+            run(OTTLA, "storage", "close", broker.data)
+            broker.start_as(OLD)
+            self.assertEqual(stored(broker), sent)
+
+    def test_this_version_starts_where_rm_has_left_the_hidden_files_of_the_old_one(self):
+        with EitherVersion(OLD, min(2, OLD_FORMAT)) as broker:
+            write_and_kill(broker)
+            run("bash", "-c", 'rm -rf "$0"/*', broker.data)
+            broker.start_as(OTTLA)
+            broker.wait_for_log("ottla-set-aside-")

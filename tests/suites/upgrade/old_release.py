@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4", "0.4.0": "066fe21"}
+COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4", "0.3.0": "39992f4", "0.4.0": "066fe21", "0.5.0": "208045f"}
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")
 
