@@ -134,6 +134,35 @@ void IoQueue::work() {
     }
 }
 
+void IoThreads::add_log_directory(std::string folder, dev_t id) {
+    const std::lock_guard lock(mutex_);
+    log_directories_[std::move(folder)] = id;
+    if (!first_device_) first_device_ = id;
+    if (id == first_device_) return;
+    const auto [queue, is_new] =
+        further_bulk_.try_emplace(id, "ottla-bulk", ThreadKind::bulk, 0, 2, &bulk_);
+    if (is_new) queue->second.deepen_to(kMaxBulkThreads);
+}
+
+IoQueue& IoThreads::bulk(dev_t id) {
+    const std::lock_guard lock(mutex_);
+    const auto found = further_bulk_.find(id);
+    return found == further_bulk_.end() ? bulk_ : found->second;
+}
+
+IoQueue& IoThreads::bulk(std::string_view path) {
+    std::optional<dev_t> device;
+    {
+        const std::lock_guard lock(mutex_);
+        // Of nested folders, the innermost comes last.
+        for (const auto& [folder, id] : log_directories_) {
+            if (path == folder || (path.starts_with(folder) && path[folder.size()] == '/'))
+                device = id;
+        }
+    }
+    return device ? bulk(*device) : bulk_;
+}
+
 IoDevice& IoThreads::device(dev_t id) {
     const std::lock_guard lock(mutex_);
     return devices_.try_emplace(id, bulk_).first->second;

@@ -9,6 +9,9 @@
 //              each device, and for each shard those that commit its journal groups. All are started as they are
 //              needed. Bulk, flushes and reads have two threads, and more on a device that keeps those waiting
 //
+// The log directories of the first device use the process's bulk queue, and every further device has its own, so the
+// names and syncs of a slow disk never hold the threads that another needs.
+//
 // A journal's threads do nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
 // flushes waiting, and with them the writers once the journal's memory is full. What is in a queue can be
@@ -22,7 +25,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "io/commit_priority.h"
@@ -133,9 +138,15 @@ public:
         : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2, nullptr, ThreadPriority::essential),
           sends_("ottla-sends", ThreadKind::bulk, 0, 2),
           metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_, ThreadPriority::essential) {
-        bulk_.deepen_to(32);
+        bulk_.deepen_to(kMaxBulkThreads);
     }
     IoQueue& bulk() { return bulk_; }
+    /// For the files with this st_dev.
+    IoQueue& bulk(dev_t id);
+    /// For a path, which need not exist. It makes no system call.
+    IoQueue& bulk(std::string_view path);
+    /// From now on, `folder` and the paths below it count as those of this device.
+    void add_log_directory(std::string folder, dev_t id);
     IoQueue& sends() { return sends_; }
     IoQueue& metadata() { return metadata_; }
     /// For the journals of `shard` and the segment writes of their groups.
@@ -144,10 +155,15 @@ public:
     IoDevice& device(dev_t id);
 
 private:
+    static constexpr size_t kMaxBulkThreads = 32;
+
     IoQueue bulk_;
     IoQueue sends_;
     IoQueue metadata_;
     std::mutex mutex_;
+    std::map<std::string, dev_t> log_directories_;
+    std::map<dev_t, IoQueue> further_bulk_;
+    std::optional<dev_t> first_device_;
     std::map<dev_t, IoDevice> devices_;
     std::map<ShardIndex, std::unique_ptr<IoQueue>> journals_;
 };

@@ -72,7 +72,7 @@ IoQueue& queue_for(IoThreads& threads, const std::string& path) {
     constexpr std::string_view kMetadataLog = "/__cluster_metadata-0";
     const size_t at = path.rfind(kMetadataLog);
     if (at == std::string::npos || path.find(".checkpoint", at) != std::string::npos) {
-        return threads.bulk();
+        return threads.bulk(path);
     }
     return threads.metadata();
 }
@@ -311,8 +311,9 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
     IoDevice& device = threads_.device(about.st_dev);
-    IoQueue& writing = &lane == &threads_.bulk() ? device.flushes : lane;
-    IoQueue& reading = &lane == &threads_.bulk() ? device.reads : lane;
+    const bool is_bulk = !journal && &lane != &threads_.metadata();
+    IoQueue& writing = is_bulk ? device.flushes : lane;
+    IoQueue& reading = is_bulk ? device.reads : lane;
     const FileSystemTraits traits = file_system_traits(opened.get());
     PosixFile::Opened file{.descriptor = {opened.release(), std::move(charge)},
                            .identity = {about.st_dev, about.st_ino},
@@ -324,7 +325,7 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     const PosixFile::Queues queues{lane,
                                    writing,
                                    reading,
-                                   threads_.bulk(),
+                                   threads_.bulk(about.st_dev),
                                    device.priority,
                                    file.is_journal && traits.is_native ? ring_.get() : nullptr,
                                    reads_yield_};
@@ -356,6 +357,8 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
     if (about.st_nlink == 0) return held("another process, which is exiting,");
     const FileIdentity identity{about.st_dev, about.st_ino};
     CHECK(process_->locks().add(identity), "the table knows every lock of this process");
+    // Every log directory is locked before it is used.
+    threads_.add_log_directory(op.path.substr(0, op.path.rfind('/')), about.st_dev);
     op.file_lock = std::make_unique<PosixFileLock>(file.release(), identity, process_);
     return {};
 }

@@ -6,6 +6,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import struct
 import subprocess
 import tempfile
 import unittest
@@ -13,14 +14,15 @@ from concurrent import futures
 
 import disks
 import load
-from harness import OTTLA, Broker, run
+from harness import OTTLA, Broker, cli, run
 from local_cluster import wait_until
-from wire import Wire
+from wire import Wire, text
 
 REFUSE = pathlib.Path(__file__).resolve().parents[2] / "integration/refuse.py"
 NOBODY = 65534
 SMALL, LARGE = load.Maker(), load.Maker(0, 64, b"x" * 1000)
 LARGE_BATCHES = 200
+MANY = 24
 # The stall has no end before the healthy directory has responded, so this only limits a failing test.
 LIMIT_SECONDS = 20
 
@@ -101,6 +103,43 @@ class StalledDisk(unittest.TestCase):
             wire.send_produce(self.stalling, SMALL.batch(b"during"))
             self.assert_healthy_directory_serves()
         self.assertEqual(wire.receive_produce()[0], 0)
+
+    def test_direct_writes_to_many_segments_wait_alone(self):
+        """Each of them blocks a thread."""
+        self.broker.overrides.append("ottla.direct.write.min.bytes=1")
+        self.restart()
+        wire = self.connect()
+        wire.create_topic("many", 2 * MANY)
+        for _ in range(10):
+            for partition in range(2 * MANY):
+                self.assertEqual(wire.produce("many", LARGE.batch(b"before"), partition=partition)[0], 0)
+        stalling = [int(path.name.removeprefix("many-")) for path in self.data.glob("many-*")]
+        # In one request, so that one commit has them all.
+        batch = LARGE.batch(b"during")
+        body = text(None) + struct.pack(">hii", -1, 30000, 1) + text("many") + struct.pack(">i", len(stalling))
+        body += b"".join(struct.pack(">ii", partition, len(batch)) + batch for partition in stalling)
+        with self.stalled():
+            wire.send(0, 7, body)
+            self.assert_healthy_directory_serves()
+        self.assertEqual(wire.receive_produce()[0], 0)
+
+    def test_a_deletion_waits_alone(self):
+        """Its operations on names block every thread that they get."""
+        wire = self.connect()
+        for topic in ("kept", "deleted"):
+            wire.create_topic(topic, 8 * MANY)
+            for partition in range(8 * MANY):
+                self.assertEqual(wire.produce(topic, SMALL.batch(b"before"), partition=partition)[0], 0)
+        self.restart()  # No file of these topics is open.
+        healthy = [partition for partition in range(8 * MANY) if not (self.data / f"kept-{partition}").exists()]
+        wire, deleting = self.connect(), self.connect()
+        with futures.ThreadPoolExecutor() as threads, self.stalled():
+            deleted = threads.submit(deleting.delete_topic, "deleted")
+            wait_until(lambda: b"deleted" not in cli(self.broker, "topic", "list").stdout)
+            self.assert_healthy_directory_serves()
+            for partition in healthy:
+                self.assert_fetched(wire.fetch("kept", partition, 0), 0)
+        deleted.result()
 
     def check_cached_fetches(self):
         """A shard copies the first of these itself. The second is sent from the page cache once it was verified."""
