@@ -59,6 +59,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"confirm-share-ack-early", {"quorum-share"}, {"after its acknowledgement"}},
     // A copy on its way to another directory keeps what a truncation took from the log.
     {"copy-ignores-truncation", {"storage", "points"}, {"read another batch"}},
+    // Relaxed records are acknowledged from the pending file while an empty group before them is not durable.
+    {"copy-past-empty-group", {}, {}},
     // A checkpoint counts what was flushed while it synced.
     {"count-flushes-during-sync", {"storage", "points"}, {kFileCorrupt}},
     // After a recovery, a follower deletes records that a leader from a stale ISR lacks.
@@ -83,6 +85,14 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"drop-pending-of-torn-write", {}, {}},
     // The controller elects any live replica, in sync or not.
     {"elect-outside-isr", {"quorum"}, {kCommittedRecordLost}},
+    // Shared commits are erased before a later commit says that they are not needed.
+    {"erase-needed-commits",
+     {"storage", "points"},
+     {"although the later commit", kWrongAfterRestart}},
+    // Journal groups are erased before a later group says that they are not needed.
+    {"erase-needed-groups",
+     {"storage", "points"},
+     {"although the later group", "had reached group"}},
     // A follower fetches from its log end, which acknowledges records that it has not synced.
     {"fetch-before-sync", {"quorum"}, {kCommittedRecordLost}},
     // Replay stops one group early.
@@ -183,6 +193,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
      {kWrongAfterRestart, "is corrupt or missing, although the later group"}},
     // A broker obeys the shorter retention that a recovery has brought back.
     {"roll-back-retention", {"recovery"}, {"is gone without a decision"}},
+    // Replay starts in the middle of a journal file, where the logs have not declared themselves again.
+    {"section-without-declarations", {"storage", "points"}, {"an undeclared log"}},
     // Written bytes are sent from the page cache before their sync, although a lost page may have been evicted.
     {"send-unsynced-unverified", {"storage"}, {"read no whole batches"}},
     // The read cache serves records that it read before their segment was truncated or replaced.

@@ -29,6 +29,7 @@ storage::StorageSettings small_settings() {
     settings.journal_file_bytes = uint64_t{32} << 10U;
     settings.journal_limit_bytes = uint64_t{192} << 10U;
     settings.checkpoint_interval = std::chrono::milliseconds(40);
+    settings.erase_interval = std::chrono::milliseconds(10);
     settings.flush_delay = std::chrono::milliseconds(3);
     settings.flush_piece_bytes = size_t{8} << 10U;
     settings.sync_all_above = 2;

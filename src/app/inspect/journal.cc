@@ -132,7 +132,11 @@ void JournalWalk::check_order() {
     uint64_t expected = 0;  // Where the next group of this use must begin.
     for (const FoundGroup& group : groups_) {
         if (!is_current(group)) continue;
-        if (group.position != expected) {
+        // Erasure goes through a file from its front, and leaves a group with sequence 0 there.
+        const bool follows_erased = last != nullptr && last->header.sequence == 0;
+        if (follows_erased) {
+            report_.note(0, fmt::format("the groups before {} are erased", group.header.sequence));
+        } else if (group.position != expected) {
             report_hole(expected, group.header.sequence);
         } else if (last != nullptr && (group.header.sequence != last->header.sequence + 1 ||
                                        group.header.previous_crc != last->header.crc)) {

@@ -59,25 +59,25 @@ bool DirectSegment::needs_maintenance() const {
     return is_requested_ || should_trim() || should_close();
 }
 
-bool DirectSegment::is_announced(const JournalGroup& group, uint64_t durable_file) const {
+bool DirectSegment::is_announced(const JournalGroup& group, uint64_t durable_section) const {
     if (log_.directory().settings().faults.planted("direct-write-unannounced")) return true;
-    return open_->announced_file == durable_file && open_->announced_group < group.sequence;
+    return open_->announced_section == durable_section && open_->announced_group < group.sequence;
 }
 
-void DirectSegment::announce(uint64_t file) {
-    if (!is_open() || log_.is_deleted() || open_->announced_file >= file) return;
+void DirectSegment::announce(uint64_t section) {
+    if (!is_open() || log_.is_deleted() || open_->announced_section >= section) return;
     if (log_.directory().settings().faults.planted("direct-write-unannounced")) return;
     // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
     if (!log_.directory().journal().fits(0, JournalShare::reserve)) return;
     const JournalGroup& group = log_.add_entry(EntryKind::intent, log_.ends().end());
-    open_->announced_file = group.file_sequence;
+    open_->announced_section = group.section;
     open_->announced_group = group.sequence;
 }
 
 void DirectSegment::note_written(const JournalGroup& group) {
     CHECK(is_open(), "the segment stays open until its group is durable");
-    if (open_->announced_file > group.file_sequence) return;
-    open_->announced_file = group.file_sequence;
+    if (open_->announced_section > group.section) return;
+    open_->announced_section = group.section;
     open_->announced_group = group.sequence;
 }
 

@@ -4,8 +4,8 @@
 //
 // Invariants, for every direct write:
 //  - The names of the segment and of its folder are durable, since replay has no bytes to make them again from.
-//  - The journal file of the previous group has announced direct writes for this log. Replay always reads that
-//    file, so it knows where the log ends even if the write happened and its own group is torn.
+//  - The journal section of the previous group has announced direct writes for this log. Replay always reads that
+//    section, so it knows where the log ends even if the write happened and its own group is torn.
 //
 // A busy log reserves room ahead of its writes, because a write that extends a file is slower. That room is given
 // back soon after the writes stop, and the descriptor some time later.
@@ -49,9 +49,9 @@ public:
     /// The log should be flushed completely, followed by `maintain`.
     [[nodiscard]] bool needs_maintenance() const;
 
-    [[nodiscard]] bool is_announced(const JournalGroup& group, uint64_t durable_file) const;
-    /// Adds an intent entry, unless journal file `file` or a later one has one.
-    void announce(uint64_t file);
+    [[nodiscard]] bool is_announced(const JournalGroup& group, uint64_t durable_section) const;
+    /// Adds an intent entry, unless that section of the journal or a later one has one.
+    void announce(uint64_t section);
     /// `group` is durable with a direct entry of this log.
     void note_written(const JournalGroup& group);
 
@@ -70,7 +70,7 @@ private:
 
         const std::shared_ptr<Segment> segment;
         KeptFile file;
-        uint64_t announced_file = 0;
+        uint64_t announced_section = 0;
         uint64_t announced_group = 0;
         /// Written since the file was last trimmed.
         uint64_t burst_bytes = 0;

@@ -11,7 +11,7 @@ namespace {
 
 /// Each may take a thread. Syncs that run together share a commit of the file system's own journal.
 constexpr size_t kMaxRunsAtOnce = 48;
-/// Each holds a descriptor and is announced in every journal file.
+/// Each holds a descriptor and is announced in every section of the journal.
 constexpr size_t kMaxOpenLogs = 1024;
 /// A direct write also takes the unflushed bytes of about this many earlier groups.
 constexpr size_t kMaxBacklogGroups = 16;
@@ -19,7 +19,7 @@ constexpr size_t kMaxBacklogGroups = 16;
 }  // namespace
 
 std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group,
-                                           uint64_t durable_file,
+                                           uint64_t durable_section,
                                            std::optional<size_t> min_run_bytes) {
     CHECK(chosen_.empty(), "the previous group is finished");
     if (directory_.is_ending()) return {};
@@ -28,13 +28,13 @@ std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group,
         if (!min_run_bytes) break;
         if (mark.bytes < *min_run_bytes) continue;
         LogFiles* const log = logs_.find(mark.instance);
-        if (log != nullptr) consider(*log, mark, durable_file);
+        if (log != nullptr) consider(*log, mark, durable_section);
     }
-    // Also logs that write less often than the journal changes files.
-    if (std::exchange(announced_file_, group.file_sequence) != group.file_sequence) {
+    // Also logs that write less often than the journal begins a section.
+    if (std::exchange(announced_section_, group.section) != group.section) {
         for (const uint64_t instance : open_logs_) {
             LogFiles* const log = logs_.find(instance);
-            if (log != nullptr) log->direct().announce(group.file_sequence);
+            if (log != nullptr) log->direct().announce(group.section);
         }
     }
     std::vector<DirectRun> runs;
@@ -46,7 +46,7 @@ std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group,
     return runs;
 }
 
-void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file) {
+void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durable_section) {
     if (log.state().is_deleted() || log.state().is_copy() || log.state().is_moving()) return;
     const bool is_recurring = log.direct().note_large_group();
     log.direct().note_covers_backlog(false);
@@ -59,8 +59,8 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
         run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
         run->size() <= kMaxBacklogGroups * mark.bytes + directory_.settings().flush_piece_bytes;
     log.direct().note_covers_backlog(is_current);
-    if (!log.direct().is_announced(*group_, durable_file)) {
-        return log.direct().announce(group_->file_sequence);
+    if (!log.direct().is_announced(*group_, durable_section)) {
+        return log.direct().announce(group_->section);
     }
     if (log.queue().is_taken()) return;
     if (!is_current) return request_preparation(log);
@@ -121,7 +121,7 @@ void DirectWriter::finish(bool is_durable) {
 void DirectWriter::note_opened(uint64_t instance, DirectSegment& segment) {
     CHECK(segment.is_open(), "only open segments are announced");
     open_logs_.insert(instance);
-    segment.announce(std::max<uint64_t>(announced_file_, 1));
+    segment.announce(std::max<uint64_t>(announced_section_, 1));
     if (!std::exchange(is_watching_, true)) directory_.runtime().spawn(watch_idle_logs());
 }
 

@@ -27,7 +27,7 @@ public:
         : directory_(directory), logs_(logs), flusher_(flusher) {}
 
     std::vector<DirectRun> begin(const JournalGroup& group,
-                                 uint64_t durable_file,
+                                 uint64_t durable_section,
                                  std::optional<size_t> min_run_bytes) override;
     Task<Status> write() override;
     void finish(bool is_durable) override;
@@ -45,7 +45,7 @@ private:
         Status result{};
     };
 
-    void consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file);
+    void consider(LogFiles& log, const GroupMark& mark, uint64_t durable_section);
     static Task<Status> write_run(Chosen& one);
     void request_preparation(LogFiles& log);
     Task<> watch_idle_logs();
@@ -57,7 +57,7 @@ private:
     std::vector<Chosen> chosen_;
     /// Instances of logs whose DirectSegment is open, or was until recently.
     std::set<uint64_t> open_logs_;
-    uint64_t announced_file_ = 0;
+    uint64_t announced_section_ = 0;
     bool is_watching_ = false;
 };
 

@@ -26,10 +26,10 @@ struct DirectRun {
 /// One group at a time: `begin`, and if that gave any runs, `write` and `finish`.
 class DirectWrites {
 public:
-    /// `durable_file`: the sequence of the journal file that holds the group before this one.
+    /// `durable_section`: the section of the group before this one.
     /// Only logs with `min_run_bytes` in the group may be chosen, and none if that has no value.
     virtual std::vector<DirectRun> begin(const JournalGroup& group,
-                                         uint64_t durable_file,
+                                         uint64_t durable_section,
                                          std::optional<size_t> min_run_bytes) = 0;
     /// Writes and syncs the runs. After no_space the journal takes the batches itself;
     /// any other error is final.

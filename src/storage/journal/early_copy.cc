@@ -85,8 +85,12 @@ JournalGroup* EarlyCopy::seek() {
     if (next_.group <= skipped_group_) return nullptr;
     const bool leaves_gap = settings_.faults.planted("share-after-gap");
     while (next_.group < requested_group_ &&
-           (next_.offset == groups[next_.group - first]->entry_bytes() || leaves_gap))
+           (next_.offset == groups[next_.group - first]->entry_bytes() || leaves_gap)) {
+        // An empty group has no piece, so a replay could not pass it until it is durable.
+        if (next_.offset == 0 && !leaves_gap && !settings_.faults.planted("copy-past-empty-group"))
+            return nullptr;
         move_to(next_.group + 1, next_.offset);
+    }
     if (next_.group == first) next_.previous_bytes = kPreviousIsDurable;
 
     JournalGroup* const group = groups[next_.group - first];

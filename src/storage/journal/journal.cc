@@ -27,6 +27,25 @@ size_t entry_size(size_t batch_bytes) {
     return kAppendHeaderBytes + batch_bytes + kMaxDeclarationBytes;
 }
 
+bool removes_records(EntryKind kind) {
+    switch (kind) {
+        case EntryKind::declare:
+        case EntryKind::create:
+        case EntryKind::append:
+        case EntryKind::roll:
+        case EntryKind::rename:
+        case EntryKind::intent:
+        case EntryKind::direct: return false;
+        case EntryKind::truncate:
+        case EntryKind::erase:
+        case EntryKind::erased:
+        case EntryKind::log_start:
+        case EntryKind::local_start:
+        case EntryKind::replaced: break;
+    }
+    return true;
+}
+
 /// Zeros up to the next whole block; returns where that is.
 size_t pad_to_block(std::byte* group, size_t size) {
     const size_t padded = round_up_to_block(size);
@@ -53,6 +72,7 @@ Journal::Journal(Runtime& runtime,
       chunks_(runtime, files, settings, listener),
       planner_(settings),
       pending_file_(
+          runtime,
           files,
           StateLocation::guard(identity_.directory).path(pending_file_name(runtime.shard())),
           settings),
@@ -63,6 +83,7 @@ Journal::Journal(Runtime& runtime,
                       progress_.journal_id),
       relaxed_copy_(runtime, settings, progress_.journal_id, *this, pending_file_),
       shared_copy_(runtime, settings, progress_.journal_id, *this, shared_commits_),
+      eraser_(runtime, settings, *this, {files_, pending_file_, shared_commits_}),
       wake_(runtime),
       progressed_(runtime) {}
 
@@ -77,6 +98,7 @@ Task<Status> Journal::open() {
 }
 
 Task<Status> Journal::close() {
+    co_await eraser_.close();
     closing_ = true;
     wake_.notify_all();
     while (running_) {
@@ -164,10 +186,12 @@ JournalGroup& Journal::begin_group(Chunk& chunk) {
     if (plan_position_ > 0 &&
         plan_position_ + settings_.chunk_bytes > files_.planned_bytes(plan_file_)) {
         ++plan_file_;
+        ++plan_section_;
         plan_position_ = 0;
     }
     auto group = std::make_unique<JournalGroup>();
     group->sequence = ++progress_.newest_group;
+    group->section = plan_section_;
     group->file_sequence = plan_file_;
     group->file_position = plan_position_;
     group->chunk = &chunk;
@@ -189,7 +213,7 @@ JournalGroup& Journal::open_group(size_t entry_bytes) {
     return begin_group(chunks_.chunk_for_group(entry_bytes, expected_bytes_));
 }
 
-uint64_t Journal::file_of_next(size_t bytes) { return open_group(bytes).file_sequence; }
+uint64_t Journal::section_of_next(size_t bytes) { return open_group(bytes).section; }
 
 std::byte* Journal::extend(JournalGroup& group, size_t bytes) {
     std::byte* at = group.chunk->block->data() + group.end;
@@ -228,6 +252,7 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
     if (entry.kind != EntryKind::declare && entry.kind != EntryKind::intent)
         ++group.pending_effects;
     if (entry.kind == EntryKind::local_start) group.has_local_start = true;
+    if (removes_records(entry.kind)) group.has_removal = true;
     if (entry.kind != EntryKind::declare && !std::exchange(group.is_urgent, true))
         wake_.notify_all();
     return group;
@@ -290,6 +315,22 @@ void Journal::synced_through(uint64_t group, Intact /*proof*/) {
     }
 }
 
+// Erasure.
+
+uint64_t Journal::begin_section() {
+    if (!settings_.faults.planted("section-without-declarations")) ++plan_section_;
+    return section_start_ = progress_.newest_group + 1;
+}
+
+/// It takes two groups at most: the first of the section, and one that names it.
+void Journal::request_group() {
+    const bool would_help = files_.oldest_needed() < section_start_ &&
+                            synced_through_ + 1 >= section_start_;
+    // Like an append, it must not take the last file of a journal that may not grow.
+    if (would_help && unwritten_.empty() && has_file_for(entry_size(0)))
+        open_group(0).is_urgent = true;
+}
+
 // Disk.
 
 void Journal::seal(JournalGroup& group) {
@@ -304,6 +345,15 @@ void Journal::seal(JournalGroup& group) {
     if (open_ == &group) open_ = nullptr;
 }
 
+/// It is the first group of a section, and never later than the previous group (direct_segment.h).
+uint64_t Journal::oldest_needed_by(const JournalGroup& group) const {
+    const uint64_t unsynced = synced_through_ + 1;
+    const uint64_t oldest = std::max(files_.start_of_file_with(unsynced), files_.oldest_needed());
+    const bool may_start_at_section =
+        section_start_ <= unsynced && section_start_ < group.sequence;
+    return may_start_at_section ? std::max(oldest, section_start_) : oldest;
+}
+
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
     if (group.has_local_start || relaxed_copy_.is_announced())
@@ -314,7 +364,7 @@ GroupHeader Journal::header_of(JournalGroup& group) const {
     header.sequence = group.sequence;
     header.previous_crc = previous_crc_;
     header.shard = runtime_.shard().value();
-    header.oldest_needed = group.oldest_needed = files_.start_of_file_with(synced_through_ + 1);
+    header.oldest_needed = group.oldest_needed = oldest_needed_by(group);
     header.directory_id = identity_.directory_id;
     header.files = files_.lasting_files();
     return header;
@@ -372,7 +422,7 @@ void Journal::finish_commit(JournalGroup& group,
     unwritten_.pop_front();
     group.durable = true;
     progress_.durable_through = group.sequence;
-    durable_file_ = group.file_sequence;
+    durable_section_ = group.section;
     note_saved(group, group.end - group.begin - written);
     if (is_direct) direct_.finish(true);
     files_.needed_from(group.oldest_needed);
@@ -382,6 +432,7 @@ void Journal::finish_commit(JournalGroup& group,
     files_.may_zero(!planner_.has_backlog(runtime_.now()));
     relaxed_copy_.note_durable(group.sequence);
     shared_copy_.note_durable(group.sequence);
+    if (group.has_removal) eraser_.note_removal();
     listener_.group_durable(group, written, took);
     advance_done();
     progressed_.notify_all();
@@ -401,7 +452,8 @@ void Journal::note_saved(const JournalGroup& group, size_t bytes) {
 Task<Result<size_t>> Journal::commit(JournalGroup& group, bool& is_direct) {
     const GroupHeader header = header_of(group);
     const std::optional<size_t> min_run = planner_.min_direct_bytes(group, runtime_.now());
-    if (std::vector<DirectRun> runs = direct_.begin(group, durable_file_, min_run); !runs.empty()) {
+    std::vector<DirectRun> runs = direct_.begin(group, durable_section_, min_run);
+    if (!runs.empty()) {
         progress_.writing_since = runtime_.now();
         auto writing = write_with_direct_runs(group, header, std::move(runs));
         const Result<size_t> written = co_await std::move(writing);
@@ -434,7 +486,7 @@ Task<Result<size_t>> Journal::write_with_direct_runs(JournalGroup& group,
     const Buffer blocks{image_, 0, pad_to_block(image.data(), size)};
     std::vector<Task<Status>> writes;
     writes.push_back(direct_.write());
-    writes.push_back(write_blocks(group, blocks));
+    writes.push_back(write_blocks(group, header, blocks));
     auto all = when_all(runtime_, std::move(writes));
     const std::vector<Status> results = co_await std::move(all);
     for (const Status& result : results) {
@@ -451,7 +503,7 @@ Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHead
     previous_crc_ = seal_group(bytes, header, BatchCrcs::verified);
     while (true) {
         progress_.writing_since = runtime_.now();
-        const Status done = co_await write_blocks(group, blocks);
+        const Status done = co_await write_blocks(group, header, blocks);
         progress_.writing_since = kNever;
         if (done) co_return blocks.size();
         if (done.error().code != ErrorCode::no_space || error_ || !patient_) CO_TRY_STATUS(done);
@@ -468,9 +520,10 @@ void Journal::report_stall(const Error& why) {
     listener_.journal_stalled(why, in_doubt);
 }
 
-Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
+Task<Status> Journal::write_blocks(JournalGroup& group, GroupHeader header, Buffer blocks) {
     CO_TRY(File * file, co_await files_.file_for(group.file_sequence, group.sequence,
                                                  group.file_position + blocks.size()));
+    co_await files_.begin_write(header, group.file_position, blocks.size());
     co_return co_await identity_.syncs.write_synced(*file, group.file_position, blocks,
                                                     DirectorySync::Scope::these_bytes);
 }
@@ -487,6 +540,7 @@ Task<Status> Journal::wait_durable(uint64_t group) {
 void Journal::fail_with(const Error& why) {
     if (error_) return;
     error_ = Error{ErrorCode::kafka_storage_error, why.detail};
+    eraser_.stop();
     listener_.journal_failed(*error_);
     wake_.notify_all();
     progressed_.notify_all();

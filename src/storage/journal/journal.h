@@ -6,6 +6,7 @@
 // its way: one direct write of whole blocks, one sync; what arrives meanwhile is the next group.
 // The planner (commit_planner.h) decides when a group is committed, which of its batches go straight to their
 // segments instead (direct_group.h), and which appends are acknowledged from an early copy (early_copy.h).
+// What was removed from a log is erased from the journal's files in the background (journal_eraser.h).
 //
 // Invariants: groups are written in order, N+1 only after N is synced; nothing is told to be
 // durable before that; after a failed write or sync the journal is dead (the error is kept, nothing
@@ -34,6 +35,7 @@
 #include "storage/journal/commit_planner.h"
 #include "storage/journal/direct_group.h"
 #include "storage/journal/early_copy.h"
+#include "storage/journal/journal_eraser.h"
 #include "storage/journal/journal_files.h"
 #include "storage/journal/journal_format.h"
 #include "storage/journal/journal_memory.h"
@@ -107,7 +109,7 @@ struct JournalUsage {
     bool wants_full_flush = false;
 };
 
-class Journal final : private EarlyCopy::Source {
+class Journal final : private EarlyCopy::Source, private JournalEraser::Source {
 public:
     Journal(Runtime& runtime,
             FileSystem& files,
@@ -122,7 +124,7 @@ public:
     /// last effect.
     Task<Status> close();
     /// Another shard or the flusher saw the directory fail.
-    void fail_with(const Error& why);
+    void fail_with(const Error& why) override;
     /// The process is about to stop: a group that finds no space fails the journal, whose replay loses nothing.
     void stop_waiting_for_space() { patient_ = false; }
     /// Is there space for large files?
@@ -144,8 +146,8 @@ public:
                      JournalAppend append);
     /// Any other entry. Counts one pending effect unless it is a declaration or an intent.
     JournalGroup& add_entry(const JournalEntry& entry);
-    /// The file sequence that an entry of `bytes` would go to: a log declares itself once in each.
-    uint64_t file_of_next(size_t bytes);
+    /// The section that an entry of `bytes` would go to: a log declares itself once in each.
+    uint64_t section_of_next(size_t bytes);
     /// Appends of so many bytes follow without waiting for anything, and should share a group. Until it is called
     /// with 0, the open group is not committed.
     void expect(size_t bytes);
@@ -177,6 +179,9 @@ private:
     }
     [[nodiscard]] bool has_spare_space() const override { return files_.is_growing(); }
     void entries_copied(std::span<const GroupMark> marks, bool is_synced) override;
+    uint64_t begin_section() override;
+    void request_group() override;
+    [[nodiscard]] bool has_shared_commits() const override { return shared_copy_.is_announced(); }
 
     [[nodiscard]] bool has_capacity(size_t bytes, JournalShare share);
     [[nodiscard]] uint64_t live_bytes() const;
@@ -191,6 +196,7 @@ private:
     void report_stall(const Error& why);
     Task<> wait_until_due(const JournalGroup& group);
     Task<> run();
+    [[nodiscard]] uint64_t oldest_needed_by(const JournalGroup& group) const;
     [[nodiscard]] GroupHeader header_of(JournalGroup& group) const;
     /// Each gives the bytes that the group takes in the journal file.
     Task<Result<size_t>> commit(JournalGroup& group, bool& is_direct);
@@ -198,7 +204,7 @@ private:
                                                 GroupHeader header,
                                                 std::vector<DirectRun> runs);
     Task<Result<size_t>> write_when_possible(JournalGroup& group, GroupHeader header);
-    Task<Status> write_blocks(JournalGroup& group, Buffer blocks);
+    Task<Status> write_blocks(JournalGroup& group, GroupHeader header, Buffer blocks);
     void finish_commit(JournalGroup& group, size_t written, bool is_direct, Duration shard_busy);
     /// For how long the shard has run since its start. Simulated work takes no time.
     [[nodiscard]] Duration shard_busy_time() const;
@@ -219,6 +225,7 @@ private:
     SharedCommits shared_commits_;
     EarlyCopy relaxed_copy_;
     EarlyCopy shared_copy_;
+    JournalEraser eraser_;
     size_t expected_bytes_ = 0;
     /// Where a group with direct runs is put together.
     BlockRef image_;
@@ -235,7 +242,10 @@ private:
 
     uint64_t synced_through_ = 0;
     uint32_t previous_crc_ = 0;
-    uint64_t durable_file_ = 0;
+    uint64_t durable_section_ = 0;
+    uint64_t plan_section_ = 1;
+    /// The first group of the eraser's newest section.
+    uint64_t section_start_ = 0;
     uint64_t plan_file_ = 1;
     uint64_t plan_position_ = 0;
 

@@ -30,16 +30,18 @@ bool is_zeroing_ahead(uint64_t zeroed, uint64_t to_zero, uint64_t used, uint64_t
     const uint64_t due = kParts / 8 + zeroed * (kParts * 5 / 8) / to_zero;
     return used * kParts / file_bytes < due;
 }
-}  // namespace
 
-Chain zero_blocks(uint64_t bytes) {
-    const uint64_t piece = std::min(bytes, kZeroPieceBytes / 4);
-    const BlockRef zeros = make_block(piece, kDirectAlignment);
-    std::memset(zeros->data(), 0, piece);
-    Chain all;
-    while (all.size() < bytes) all.append(Buffer{zeros, 0, std::min(piece, bytes - all.size())});
-    return all;
+/// What takes the place of a file's first group when that is erased. A start reads the whole of a file without a first
+/// group. This one tells it the age of the file, and with sequence 0 it can be part of no chain.
+Buffer erased_front(GroupHeader header) {
+    header.sequence = header.oldest_needed = 0;
+    header.previous_crc = 0;
+    BlockRef block = make_block(kJournalBlockBytes, kDirectAlignment);
+    std::memset(block->data(), 0, kJournalBlockBytes);
+    seal_group({block->data(), kGroupHeaderBytes}, header);
+    return {std::move(block), 0, kJournalBlockBytes};
 }
+}  // namespace
 
 JournalFiles::JournalFiles(Runtime& runtime,
                            DirectorySync& syncs,
@@ -109,7 +111,7 @@ uint32_t JournalFiles::lasting_files() const {
 
 Task<Result<std::unique_ptr<JournalFiles::Slot>>> JournalFiles::make_slot(uint64_t bytes,
                                                                           bool zeroed) {
-    auto slot = std::make_unique<Slot>();
+    auto slot = std::make_unique<Slot>(runtime_);
     const size_t number = take_number();
     slot->path = join_path(directory_, journal_file_name(runtime_.shard(), number));
     slot->bytes = bytes;
@@ -129,6 +131,7 @@ Task<Result<std::unique_ptr<JournalFiles::Slot>>> JournalFiles::make_slot(uint64
     const Status filled = co_await fill_slot(*slot, zeroed);
     if (filled) {
         numbers_[number] = Number::lasting;
+        every_slot_.push_back(slot.get());
         co_return slot;
     }
     // Part of it may be allocated, which others need now.
@@ -174,7 +177,8 @@ Task<Status> JournalFiles::write_zeros(Slot& slot) {
 }
 
 bool JournalFiles::should_prepare(const Slot& slot) const {
-    if (preparing_ || gate_.is_closed()) return false;
+    // In memory, zeros make no commit faster, and a file that is made meanwhile would be one too many.
+    if (preparing_ || gate_.is_closed() || !settings_.journal_grows) return false;
     if (!growing_)
         return free_.empty() && live_.size() < kFewestFiles && slot.used_bytes > slot.bytes / 2;
     if (!free_.empty()) return may_zero_ && !is_zeroed(*free_.front());
@@ -239,6 +243,29 @@ Task<Result<File*>> JournalFiles::file_for(uint64_t sequence, uint64_t group, ui
     co_return slot->file.get();
 }
 
+Task<> JournalFiles::begin_write(const GroupHeader& header, uint64_t position, uint64_t bytes) {
+    Slot& slot = *current();
+    CHECK(slot.last_group == header.sequence, "a group is written to the file that it was given");
+    if (position == 0) slot.front = header;
+    return slot.eraser.begin_write(position, bytes, header.sequence);
+}
+
+Task<Result<size_t>> JournalFiles::erase_piece(uint64_t group) {
+    if (group > recorded_ && !settings_.faults.planted("erase-needed-groups"))
+        co_return fail(ErrorCode::would_block);
+    size_t pieces = 0;
+    Slot* oldest = nullptr;
+    for (Slot* slot : every_slot_) {
+        const size_t own = slot->eraser.pieces_before(group);
+        if (own > 0 && (oldest == nullptr || slot->sequence < oldest->sequence)) oldest = slot;
+        pieces += own;
+    }
+    if (oldest == nullptr) co_return 0;
+    auto erasing = oldest->eraser.erase_piece(*oldest->file, group, erased_front(oldest->front));
+    CO_TRY_STATUS(co_await std::move(erasing));
+    co_return pieces - 1;
+}
+
 void JournalFiles::needed_from(uint64_t oldest_needed) {
     recorded_ = std::max(recorded_, oldest_needed);
     while (live_.size() > 1 && live_.front()->last_group < recorded_) {
@@ -266,6 +293,7 @@ uint64_t JournalFiles::live_bytes_from(uint64_t group) const {
 Task<> JournalFiles::stop() { co_await gate_.close(); }
 
 Task<Status> JournalFiles::remove_all() {
+    every_slot_.clear();
     live_.clear();
     free_.clear();
     for (const std::string& path : every_path_) {

@@ -24,14 +24,12 @@
 #include "ottla/file.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
+#include "storage/journal/block_eraser.h"
+#include "storage/journal/journal_format.h"
 #include "storage/segment/directory_sync.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {
-
-inline constexpr uint64_t kZeroPieceBytes = 256ULL * 1024;
-/// For a direct write.
-Chain zero_blocks(uint64_t bytes);
 
 class JournalFiles {
 public:
@@ -45,8 +43,10 @@ public:
     /// The file of `sequence`, which never goes back. Large enough for `end`.
     /// no_space: nothing of it was written; ask again.
     Task<Result<File*>> file_for(uint64_t sequence, uint64_t group, uint64_t end);
+    /// After `file_for`, and before each write of the group with this header.
+    Task<> begin_write(const GroupHeader& header, uint64_t position, uint64_t bytes);
     /// Is there space for large files? At first there is not.
-    void may_grow(bool yes) { growing_ = yes; }
+    void may_grow(bool yes) { growing_ = yes && settings_.journal_grows; }
     [[nodiscard]] bool is_growing() const { return growing_; }
     /// Has the device bandwidth to spare for zeros?
     void may_zero(bool yes) { may_zero_ = yes; }
@@ -58,6 +58,10 @@ public:
     [[nodiscard]] bool can_take(uint64_t sequence, uint64_t end, uint64_t synced_through) const;
     /// A group that needs nothing below `oldest_needed` is synced.
     void needed_from(uint64_t oldest_needed);
+    /// What the newest durable group says.
+    [[nodiscard]] uint64_t oldest_needed() const { return recorded_; }
+    /// Erases a piece of the groups below `group`, and returns how many pieces are left. would_block: a replay needs them.
+    Task<Result<size_t>> erase_piece(uint64_t group);
     /// Where replay has to start if it needs `group`: the first group of the file that holds it (or
     /// will), since a file is readable only from its beginning.
     [[nodiscard]] uint64_t start_of_file_with(uint64_t group) const;
@@ -76,6 +80,8 @@ public:
 
 private:
     struct Slot {
+        explicit Slot(Runtime& runtime) : eraser(runtime) {}
+
         std::string path;
         std::unique_ptr<File> file;
         uint64_t bytes = 0;
@@ -85,6 +91,9 @@ private:
         uint64_t used_bytes = 0;
         /// Up to here its blocks have been written, with groups or zeros.
         uint64_t written_bytes = 0;
+        /// Of the group in its first block.
+        GroupHeader front;
+        BlockEraser eraser;
     };
 
     size_t take_number();
@@ -105,6 +114,8 @@ private:
     const StorageSettings& settings_;
     std::deque<std::unique_ptr<Slot>> live_;   ///< in order of their groups
     std::vector<std::unique_ptr<Slot>> free_;  ///< ready to be used (again)
+    /// Those of both lists, and the one that is being prepared.
+    std::vector<Slot*> every_slot_;
     std::vector<std::string> every_path_;
     /// Of files by their numbers: those of files that could not be made are given again.
     enum class Number : uint8_t { free, taken, lasting };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a journal file holds. A file is a row of groups, each whole 4 KiB blocks; what lies behind
-// the last one is zeros or an older use of the file.
+// the last one is zeros or an older use of the file. Groups that no replay needs may be erased (journal_eraser.h):
+// then they are zeros, and the first block of the file is a group without entries and with sequence 0.
 //
 //   group    0 magic u64          "OTTLAJ01"
 //            8 crc u32            CRC-32C of 12..payload end, seeded with the file sequence
@@ -12,7 +13,7 @@
 //           44 version u16        2; 3 with a local_start entry or a pending file; 4 with a shared commit file;
 //                                 0 in version 1, whose readers take more for a wrong shard
 //           46 shard u16
-//           48 oldest needed u64  replay starts at this group
+//           48 oldest needed u64  replay starts at this group, which is the first of a section
 //           56 directory id 16
 //           72 files u32          0 to this, without it, were there: one that is missing is a loss
 //           76 zero u32
@@ -20,7 +21,8 @@
 //
 //   entry    kind u8 | 3 zeros | body bytes u32 | log instance u64 | body
 //     declare   topic id 16 | partition i32 | topic, directory name: u16 length, bytes;
-//               in each file before a log's first entry: a file is read without older ones
+//               in each section before a log's first entry: a section is read without older ones, and
+//               each file begins one
 //     create    start offset i64; the log's directory and everything in it is new
 //     append    segment base i64 | position in the segment u32 | padding bytes u32 | padding | the batch
 //     roll      base of the new, empty segment i64

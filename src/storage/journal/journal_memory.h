@@ -44,6 +44,9 @@ struct JournalGroup {
     uint64_t sequence = 0;
     uint64_t file_sequence = 0;
     uint64_t file_position = 0;
+    /// A section is a run of groups that a replay can read without older ones. Each file begins one, and so does each
+    /// pass of the eraser.
+    uint64_t section = 0;
     uint64_t oldest_needed = 0;  ///< as its header says, once it is being written
     Chunk* chunk = nullptr;
     size_t begin = 0;    ///< in the chunk
@@ -63,6 +66,8 @@ struct JournalGroup {
     /// Some of its entries were sent to a shared commit (early_copy.h).
     bool is_shared = false;
     bool has_local_start = false;
+    /// One of its entries removes records from a log.
+    bool has_removal = false;
     bool sealed = false;
     bool durable = false;
     std::vector<GroupMark> marks;

@@ -15,13 +15,16 @@ constexpr size_t kPendingChunks = 8;
 
 }  // namespace
 
-PendingFile::PendingFile(FileSystem& files, std::string path, const StorageSettings& settings)
+PendingFile::PendingFile(Runtime& runtime,
+                         FileSystem& files,
+                         std::string path,
+                         const StorageSettings& settings)
     : files_(files),
       path_(std::move(path)),
       faults_(settings.faults),
-      file_bytes_(
-          round_up_to_block(std::min({kPendingChunks * settings.chunk_bytes,
-                                      settings.chunk_budget_bytes, kMaxPendingFileBytes}))) {}
+      file_bytes_(round_up_to_block(std::min({kPendingChunks * settings.chunk_bytes,
+                                              settings.chunk_budget_bytes, kMaxPendingFileBytes}))),
+      eraser_(runtime) {}
 
 Task<bool> PendingFile::open() {
     CHECK(file_ == nullptr, "the pending file is opened once");
@@ -67,8 +70,18 @@ Task<bool> PendingFile::write(PendingHeader header, Buffer entries) {
     piece.append(std::move(entries));
     // The kernel would read a block from the disk before it changes a part of it.
     piece.append(zeros_.slice(0, round_up_to_block(size) - size));
+    CHECK(!writing_group_, "one piece is written at a time");
+    writing_group_ = header.group;
+    co_await eraser_.begin_write(*position, piece.size(), header.group);
     const auto written = co_await file_->write(*position, std::move(piece));
+    writing_group_.reset();
     co_return written.has_value();
+}
+
+Task<Result<size_t>> PendingFile::erase_piece(uint64_t durable_group) {
+    if (writing_group_ && *writing_group_ < durable_group) co_return fail(ErrorCode::would_block);
+    if (file_ != nullptr) CO_TRY_STATUS(co_await eraser_.erase_piece(*file_, durable_group));
+    co_return eraser_.pieces_before(durable_group);
 }
 
 Task<Status> PendingFile::remove() {

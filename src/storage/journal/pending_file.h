@@ -3,7 +3,7 @@
 // the page cache, and is never synced while it is written.
 //
 // Invariant: a piece is overwritten only once the group after its own is durable, because replay may need it in place
-// of a torn direct write of the newest group.
+// of a torn direct write of the newest group. The same holds for erasing it.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <string>
 
 #include "ottla/file.h"
+#include "storage/journal/block_eraser.h"
 #include "storage/journal/copy_target.h"
 #include "storage/segment/log_config.h"
 
@@ -20,12 +21,18 @@ namespace ottla::storage {
 
 class PendingFile final : public CopyTarget {
 public:
-    PendingFile(FileSystem& files, std::string path, const StorageSettings& settings);
+    PendingFile(Runtime& runtime,
+                FileSystem& files,
+                std::string path,
+                const StorageSettings& settings);
 
     [[nodiscard]] bool is_synced() const override { return false; }
     Task<bool> open() override;
     Task<bool> write(PendingHeader header, Buffer entries) override;
     Task<> release(uint64_t durable_group) override;
+    /// Erases a piece of what the file has of the groups below `durable_group`, and returns how many pieces are left.
+    /// would_block: one of them is still being written.
+    Task<Result<size_t>> erase_piece(uint64_t durable_group);
 
     // No write may be running for these two.
     void close() { file_.reset(); }
@@ -49,6 +56,9 @@ private:
     Buffer zeros_;
     std::deque<GroupStart> starts_;
     uint64_t end_ = 0;
+    /// The group of the piece that is being written.
+    std::optional<uint64_t> writing_group_;
+    BlockEraser eraser_;
 };
 
 }  // namespace ottla::storage

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/journal/journal_files.h"
 #include "storage/journal/journal_format.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -24,7 +23,8 @@ SharedWriter::SharedWriter(Ports ports,
                   kJournalBlockBytes),
       file_id_(ports.runtime.random()),
       gate_(gate),
-      changed_(ports.runtime) {}
+      changed_(ports.runtime),
+      eraser_(ports.runtime) {}
 
 Task<bool> SharedWriter::open() {
     const Gate::Pass pass = gate_.enter();
@@ -67,59 +67,105 @@ bool SharedWriter::has_capacity(size_t bytes) const {
 
 Task<bool> SharedWriter::commit(PendingHeader header, Buffer entries) {
     const Gate::Pass pass = gate_.enter();
-    if (!pass || has_failed_ || !has_capacity(kPendingHeaderBytes + entries.size()))
-        co_return false;
+    if (!pass || failed_ || !has_capacity(kPendingHeaderBytes + entries.size())) co_return false;
     CHECK(file_ != nullptr, "a journal shares its commits only after it has opened the file");
     next_pieces_.append(encode_pending_header(header, entries.span()));
     next_pieces_.append(std::move(entries));
     next_.groups[header.journal_id] = header.group;
     const uint64_t sequence = next_.sequence;
     if (!std::exchange(is_busy_, true)) ports_.runtime.spawn(write_commits());
-    while (durable_through_ < sequence && !has_failed_) (void)co_await changed_.wait();
+    while (durable_through_ < sequence && !failed_) (void)co_await changed_.wait();
     co_return durable_through_ >= sequence;
 }
 
 /// Those who wait for a commit keep the gate open.
 Task<> SharedWriter::write_commits() {
     co_await ports_.runtime.yield();  // For the other pieces that have arrived.
-    while (!next_pieces_.empty() && !has_failed_) {
-        const uint64_t sequence = next_.sequence;
-        const uint64_t oldest = needed_.empty() ? sequence : needed_.front().sequence;
-        const Buffer blocks =
-            encode_shared_commit({file_id_, sequence, oldest}, std::exchange(next_pieces_, {}));
-        const uint64_t until_wrap = ring_bytes_ - next_.position % ring_bytes_;
-        if (blocks.size() > until_wrap) next_.position += until_wrap;
-        const uint64_t position = next_.position;
-        needed_.push_back(
-            std::exchange(next_, {.sequence = sequence + 1, .position = position + blocks.size()}));
-        CHECK(next_.position - needed_.front().position <= ring_bytes_,
-              "no needed commit is overwritten");
-        const Instant began = ports_.runtime.now();
-        const uint64_t at = kJournalBlockBytes + position % ring_bytes_;
-        Status written;
-        if (faults_.planted("share-without-sync")) {
-            (void)co_await file_->write(at, blocks);
-        } else {
-            written =
-                co_await syncs_.write_synced(*file_, at, blocks, DirectorySync::Scope::these_bytes);
-        }
-        activity_.add_commit(blocks.size(), ports_.runtime.now() - began);
-        has_failed_ = !written;
-        if (written) durable_through_ = sequence;
-        changed_.notify_all();
-    }
+    while (!next_pieces_.empty() && !failed_) (void)co_await write_commit();
     next_pieces_ = {};
+    next_.groups.clear();
     is_busy_ = false;
 }
 
-Task<bool> SharedWriter::release(uint64_t journal_id, uint64_t group) {
-    released_[journal_id] = faults_.planted("release-uncommitted-pieces") ? UINT64_MAX : group;
+Task<Status> SharedWriter::write_commit() {
+    CHECK(is_busy_, "one commit runs at a time");
+    const uint64_t sequence = next_.sequence;
+    const uint64_t oldest = needed_.empty() ? sequence : needed_.front().sequence;
+    const Buffer blocks =
+        encode_shared_commit({file_id_, sequence, oldest}, std::exchange(next_pieces_, {}));
+    const uint64_t until_wrap = ring_bytes_ - next_.position % ring_bytes_;
+    if (blocks.size() > until_wrap) next_.position += until_wrap;
+    const uint64_t position = next_.position;
+    needed_.push_back(
+        std::exchange(next_, {.sequence = sequence + 1, .position = position + blocks.size()}));
+    CHECK(next_.position - needed_.front().position <= ring_bytes_,
+          "no needed commit is overwritten");
+    const Instant began = ports_.runtime.now();
+    const uint64_t at = kJournalBlockBytes + position % ring_bytes_;
+    co_await eraser_.begin_write(at, blocks.size(), sequence);
+    Status written;
+    if (faults_.planted("share-without-sync")) {
+        (void)co_await file_->write(at, blocks);
+    } else {
+        written =
+            co_await syncs_.write_synced(*file_, at, blocks, DirectorySync::Scope::these_bytes);
+    }
+    activity_.add_commit(blocks.size(), ports_.runtime.now() - began);
+    if (written) {
+        oldest_needed_ = oldest;
+        if (!failed_) durable_through_ = sequence;
+    } else {
+        failed_ = failed_.value_or(sequence);
+        // Only empty commits follow. They stay in this place, which the last durable commit does not need.
+        next_.position = position;
+    }
+    changed_.notify_all();
+    co_return written;
+}
+
+Task<Status> SharedWriter::write_empty_commit() {
+    is_busy_ = true;
+    Status written = co_await write_commit();
+    if (next_pieces_.empty()) {
+        is_busy_ = false;
+    } else {
+        ports_.runtime.spawn(write_commits());
+    }
+    co_return written;
+}
+
+void SharedWriter::drop_released() {
     const auto is_released = [this](const auto& newest) {
         return newest.second <= released_[newest.first];
     };
     while (!needed_.empty() && std::ranges::all_of(needed_.front().groups, is_released))
         needed_.pop_front();
+}
+
+Task<bool> SharedWriter::release(uint64_t journal_id, uint64_t group) {
+    released_[journal_id] = faults_.planted("release-uncommitted-pieces") ? UINT64_MAX : group;
+    drop_released();
     co_return true;
+}
+
+Task<uint64_t> SharedWriter::next_commit() {
+    co_return next_.sequence + (next_pieces_.empty() || failed_ ? 0 : 1);
+}
+
+Task<Result<size_t>> SharedWriter::erase_piece(uint64_t sequence) {
+    const Gate::Pass pass = gate_.enter();
+    if (!pass) co_return fail(ErrorCode::cancelled);
+    // A failed write may have left older pieces in its blocks.
+    if (failed_) sequence = std::max(sequence, *failed_ + 1);
+    if (eraser_.pieces_before(sequence) == 0) co_return 0;
+    drop_released();
+    const bool is_released = needed_.empty() || (!failed_ && needed_.front().sequence >= sequence);
+    if (faults_.planted("erase-needed-commits")) oldest_needed_ = sequence;
+    if (oldest_needed_ < sequence && is_released && !is_busy_ && has_capacity(0))
+        CO_TRY_STATUS(co_await write_empty_commit());
+    if (oldest_needed_ < sequence) co_return fail(ErrorCode::would_block);
+    CO_TRY_STATUS(co_await eraser_.erase_piece(*file_, sequence));
+    co_return eraser_.pieces_before(sequence);
 }
 
 SharedWriter& SharedWriters::of(const std::string& directory,
@@ -154,6 +200,16 @@ Task<bool> SharedCommits::write(PendingHeader header, Buffer entries) {
 Task<> SharedCommits::release(uint64_t durable_group) {
     auto release = [&](Runtime&) { return writer().release(journal_id_, durable_group); };
     (void)co_await call_on(runtime_, writers_.shard(), release);
+}
+
+Task<uint64_t> SharedCommits::next_commit() {
+    auto next = [this](Runtime&) { return writer().next_commit(); };
+    co_return co_await call_on(runtime_, writers_.shard(), next);
+}
+
+Task<Result<size_t>> SharedCommits::erase_piece(uint64_t sequence) {
+    auto erase = [&](Runtime&) { return writer().erase_piece(sequence); };
+    co_return co_await call_on(runtime_, writers_.shard(), erase);
 }
 
 }  // namespace ottla::storage

@@ -3,18 +3,20 @@
 // (shared_format.h). It belongs to one shard, and the journals reach it by messages (SharedCommits).
 //
 // Invariants: a commit is written only after the one before is synced, and overwrites nothing that this one calls
-// needed. A journal whose piece is refused commits it itself. After a failed commit, every piece is refused.
+// needed. Nor does the eraser. A journal whose piece is refused commits it itself. After a failed commit, every piece is refused.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "ottla/ports.h"
 #include "ottla/sync.h"
+#include "storage/journal/block_eraser.h"
 #include "storage/journal/copy_target.h"
 #include "storage/journal/disk_activity.h"
 #include "storage/journal/shared_format.h"
@@ -37,6 +39,11 @@ public:
     Task<bool> commit(PendingHeader header, Buffer entries);
     /// The journal's own files have its groups up to `group`.
     Task<bool> release(uint64_t journal_id, uint64_t group);
+    /// The pieces that have come so far are in commits below this one.
+    Task<uint64_t> next_commit();
+    /// Erases a piece of the commits below `sequence`, and returns how many pieces are left. If the newest commit calls
+    /// them needed, it writes an empty one first. would_block: a journal has not released them.
+    Task<Result<size_t>> erase_piece(uint64_t sequence);
     void close_file() { file_.reset(); }
     [[nodiscard]] DiskActivity take_activity() { return std::exchange(activity_, {}); }
 
@@ -52,6 +59,9 @@ private:
 
     Task<Status> create();
     Task<> write_commits();
+    Task<Status> write_commit();
+    Task<Status> write_empty_commit();
+    void drop_released();
     [[nodiscard]] bool has_capacity(size_t bytes) const;
 
     Ports ports_;
@@ -68,9 +78,13 @@ private:
     Chain next_pieces_;
     DiskActivity activity_;
     uint64_t durable_through_ = 0;
+    /// What the newest durable commit says.
+    uint64_t oldest_needed_ = 0;
     bool is_busy_ = false;
-    bool has_failed_ = false;
+    /// The sequence of the first commit that has failed.
+    std::optional<uint64_t> failed_;
     Event changed_;
+    BlockEraser eraser_;
 };
 
 /// The writers of a node. Only `shard` may be called from another shard.
@@ -111,6 +125,9 @@ public:
     Task<bool> open() override;
     Task<bool> write(PendingHeader header, Buffer entries) override;
     Task<> release(uint64_t durable_group) override;
+    /// These two are those of SharedWriter.
+    Task<uint64_t> next_commit();
+    Task<Result<size_t>> erase_piece(uint64_t sequence);
 
 private:
     /// Only on the shard of the writers.

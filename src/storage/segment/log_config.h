@@ -8,7 +8,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
+#include <string>
 
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
@@ -88,10 +90,14 @@ struct StorageSettings {
     uint64_t journal_file_bytes = 32ULL * 1024 * 1024;
     /// Replay is bounded by it: at 75 % checkpoints hurry, at 100 % appends are pushed back.
     uint64_t journal_limit_bytes = 128ULL * 1024 * 1024;
+    /// False: the journal goes round in three or four files of the first size (journal_sizes.h).
+    bool journal_grows = true;
     /// A start keeps so much of the journals in memory between finding and applying it, or what the
     /// chunks of all shards may take if that is more.
     size_t replay_bytes = 0;
     Duration checkpoint_interval = std::chrono::seconds(5);
+    /// Removed records leave the journal's files within about eight times this (journal_eraser.h).
+    Duration erase_interval = std::chrono::seconds(30);
     /// A flush waits this long for more bytes of a log, unless room runs short: one write of a
     /// second's bytes costs as much as one of 20 ms. Readers and replay do not mind (memory, checkpoints).
     Duration flush_delay = std::chrono::seconds(1);
@@ -128,6 +134,8 @@ struct StorageSettings {
     std::optional<uint64_t> disk_reserve_bytes;
     /// How often free space is looked at while appends come, and a full disk is tried again.
     Duration disk_interval = std::chrono::milliseconds(500);
+    /// The log directories whose files take memory, with what one journal may take there (journal_sizes.h).
+    std::map<std::string, uint64_t> journal_memory_bytes;
     /// Of this process; they write to the same disks.
     uint32_t shards = 1;
     TestFaults faults;

@@ -8,9 +8,9 @@ namespace ottla::storage {
 void LogJournal::declare(size_t bytes) {
     const size_t own =
         kEntryHeaderBytes + 24 + identity_.name.topic.size() + identity_.directory_name.size();
-    const uint64_t file = journal_.file_of_next(own + bytes);
-    if (file == declared_in_) return;
-    declared_in_ = file;
+    const uint64_t section = journal_.section_of_next(own + bytes);
+    if (section == declared_in_) return;
+    declared_in_ = section;
     JournalEntry entry;
     entry.kind = EntryKind::declare;
     entry.instance = identity_.instance;

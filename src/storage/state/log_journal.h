@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // LogJournal: one log's part in the journal of its shard and directory.
 //
-// Invariants: a log declares itself (its name, topic id and folder) in each file of the journal
-// before any other entry of it there, so that files can be dropped in front of it; every group that
+// Invariants: a log declares itself (its name, topic id and folder) in each section of the journal
+// before any other entry of it there, so that older sections can be dropped; every group that
 // moves the log's end has one mark of the log, which says how far it had come.
 #pragma once
 
@@ -49,7 +49,7 @@ public:
 private:
     LogIdentity& identity_;
     Journal& journal_;
-    uint64_t declared_in_ = 0;  ///< sequence of the journal's file
+    uint64_t declared_in_ = 0;  ///< a section of the journal
     uint64_t marked_group_ = 0;
     size_t mark_index_ = 0;
 };
