@@ -50,6 +50,8 @@ struct BrokerParts {
     TestFaults faults;
     /// Memory that this process may use in all; 0: nobody knows.
     uint64_t memory_limit = 0;
+    /// The log directories whose files take memory, with the size of their file system; 0: it has no limit.
+    std::map<std::string, uint64_t> directories_in_memory{};
     /// Of the machine, as others may call it; empty: nobody knows.
     std::string host_name{};
     /// Contents of the files that broker::key_files (config/tls_settings.h) names.

@@ -8,6 +8,7 @@
 #include "base/settings/share_delivery.h"
 #include "config/descriptors.h"
 #include "config/http_listeners.h"
+#include "storage/journal/journal_sizes.h"
 
 namespace ottla::broker {
 namespace {
@@ -20,6 +21,20 @@ uint64_t lower_state(uint64_t bytes, uint64_t steps) {
     return std::max(bytes / kFitSteps * steps, kMinStateBytes);
 }
 
+/// The directories are treated as if they were all on one file system.
+std::map<std::string, uint64_t> plan_journals(std::map<std::string, uint64_t> directories,
+                                              uint64_t allowed,
+                                              uint32_t shards) {
+    constexpr uint64_t kJournalFraction = 16;
+    const auto or_unlimited = [](uint64_t bytes) { return bytes == 0 ? UINT64_MAX : bytes; };
+    const uint64_t journals = directories.size() * std::max(shards, 1U);
+    for (auto& [path, bytes] : directories) {
+        const uint64_t usable = std::min(or_unlimited(allowed), or_unlimited(bytes));
+        bytes = storage::journal_memory_bytes(usable / kJournalFraction / journals);
+    }
+    return directories;
+}
+
 }  // namespace
 
 std::vector<MemoryPart> memory_parts(const MemoryPlan& plan,
@@ -28,9 +43,12 @@ std::vector<MemoryPart> memory_parts(const MemoryPlan& plan,
     const bool has_registry = has_listener(settings, kRegistryListener);
     const bool has_rest = has_listener(settings, kRestListener);
     const bool is_tiered = settings.flag(setting::kRemoteLogStorageSystemEnable);
+    uint64_t journal_bytes = 0;
+    for (const auto& [path, bytes] : plan.journal_memory_bytes) journal_bytes += bytes;
     std::vector<MemoryPart> parts = {
         {"recent records",
          std::min(plan.max_tail_bytes, plan.hot_tail_bytes * log_directory_count(settings))},
+        {"journals on tmpfs", journal_bytes},
         {"requests", static_cast<uint64_t>(plan.request_bytes)},
         {"connections and responses", plan.client_bytes + plan.slow_client_bytes},
         {"decompression", plan.decompressed_bytes},
@@ -56,13 +74,17 @@ uint64_t total_bytes(const std::vector<MemoryPart>& parts) {
     return total;
 }
 
-MemoryPlan fit_memory(const Settings& settings, uint64_t allowed, uint32_t shards) {
+MemoryPlan fit_memory(const Settings& settings,
+                      uint64_t allowed,
+                      uint32_t shards,
+                      const std::map<std::string, uint64_t>& directories_in_memory) {
     const int64_t budget = settings.number(setting::kOttlaMemoryBytes);
     auto queues = static_cast<uint64_t>(settings.number(setting::kOttlaShareWaitingBytes));
     if (allowed != 0 && !settings.is_set(setting::kOttlaShareWaitingBytes))
         queues = std::min(queues, allowed / 16);
     MemoryPlan plan = plan_memory(budget, allowed, shards);
     plan.queue_bytes = queues / std::max(shards, 1U);
+    plan.journal_memory_bytes = plan_journals(directories_in_memory, allowed, shards);
     const MemoryPlan full = plan;
     const auto is_too_large = [&] {
         return allowed != 0 &&
@@ -81,6 +103,7 @@ MemoryPlan fit_memory(const Settings& settings, uint64_t allowed, uint32_t shard
         lower.coordinator_state_bytes = plan.coordinator_state_bytes;
         lower.schema_bytes = plan.schema_bytes;
         lower.queue_bytes = plan.queue_bytes;
+        lower.journal_memory_bytes = plan.journal_memory_bytes;
         plan = lower;
     }
     return plan;

@@ -22,6 +22,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
 
 namespace ottla::broker {
 
@@ -62,6 +64,8 @@ struct MemoryPlan {
     bool returns_large_blocks = false;
     /// Journal files: their blocks in the page cache are the kernel's while they are made.
     uint64_t journal_file_bytes = 0;
+    /// By log directory, where its files take memory, as on a tmpfs. Beside the budget.
+    std::map<std::string, uint64_t> journal_memory_bytes;
     /// Of the journals, while a start replays them and nobody uses the rest. Of the whole process.
     size_t replay_bytes = 0;
 };

@@ -71,6 +71,7 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     const int64_t window = settings.number(setting::kOttlaCommitWindowBytes);
     if (window > 0) storage.commit_window_bytes = static_cast<size_t>(window);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;
+    storage.journal_memory_bytes = facts.memory.journal_memory_bytes;
     storage.replay_bytes = facts.memory.replay_bytes;
     storage.cleaner_map_bytes =
         std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes * facts.shard_count);

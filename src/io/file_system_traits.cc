@@ -4,7 +4,8 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#include <cstdint>
+#include <cerrno>
+#include <filesystem>
 
 namespace ottla::io {
 
@@ -20,6 +21,22 @@ FileSystemTraits file_system_traits(int descriptor) {
         case OVERLAYFS_SUPER_MAGIC: return {.is_overlay = true, .can_replace_pages = true};
         default: return {};
     }
+}
+
+std::map<std::string, uint64_t> directories_in_memory(const std::vector<std::string>& paths) {
+    std::map<std::string, uint64_t> found;
+    for (const std::string& path : paths) {
+        std::error_code ignored;
+        std::filesystem::path existing = std::filesystem::absolute(path, ignored);
+        struct statfs about{};
+        while (::statfs(existing.c_str(), &about) != 0 && errno == ENOENT &&
+               existing.has_relative_path())
+            existing = existing.parent_path();
+        const auto type = static_cast<uint32_t>(about.f_type);
+        if (type == TMPFS_MAGIC || type == RAMFS_MAGIC)
+            found[path] = about.f_blocks * static_cast<uint64_t>(about.f_bsize);
+    }
+    return found;
 }
 
 }  // namespace ottla::io

@@ -4,6 +4,11 @@
 // server, for example, is never told of RWF_DSYNC, sync_file_range or syncfs.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
 namespace ottla::io {
 
 struct FileSystemTraits {
@@ -18,5 +23,9 @@ struct FileSystemTraits {
 
 /// Nothing is known of a file system that cannot be asked for its type.
 FileSystemTraits file_system_traits(int descriptor);
+
+/// Those of `paths` whose files take memory, with the size of their file system, or 0 if it has no limit.
+/// A directory that is still to be made counts like the nearest one above it.
+std::map<std::string, uint64_t> directories_in_memory(const std::vector<std::string>& paths);
 
 }  // namespace ottla::io

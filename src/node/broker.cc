@@ -64,7 +64,8 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     facts.shard_count = static_cast<uint32_t>(parts.shards.size() - 1);
     facts.faults = parts.faults;
     facts.witness = parts.witness;
-    facts.memory = broker::fit_memory(facts.settings, parts.memory_limit, facts.shard_count);
+    facts.memory = broker::fit_memory(facts.settings, parts.memory_limit, facts.shard_count,
+                                      parts.directories_in_memory);
     TRY_STATUS(node::check_audit_settings(facts.settings));
     TRY_STATUS(node::read_roles(facts));
     if (facts.is_broker) facts.object_stores = parts.object_stores;

@@ -11,7 +11,7 @@ ottla_module(storage
         journal/pending_file.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
         journal/chunk_pool.cc journal/early_copy.cc journal/shared_format.cc journal/shared_writer.cc
     UNIT journal/backlog_detector.cc journal/commit_planner.cc journal/device_model.cc
-    UNIT journal/block_eraser.cc journal/journal_eraser.cc
+    UNIT journal/block_eraser.cc journal/journal_eraser.cc journal/journal_sizes.cc
     UNIT disk/offset_checkpoint.cc
         read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/log_view.cc
         read/mapped_read.cc read/segment_reader.cc

@@ -20,9 +20,11 @@
 #include "base/mirror_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/quorum.h"
+#include "config/log_dirs.h"
 #include "config/memory_fit.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
+#include "io/file_system_traits.h"
 #include "io/memory_limit.h"
 #include "ottla/broker.h"
 #include "remote/store/store_config.h"
@@ -133,8 +135,10 @@ void print_memory_plan(const Settings& settings) {
     const uint64_t allowed = io::memory_limit();
     if (allowed == 0) return;
     const uint32_t shards = shard_count(settings);
-    auto parts =
-        broker::memory_parts(broker::fit_memory(settings, allowed, shards), settings, shards);
+    const broker::MemoryPlan plan =
+        broker::fit_memory(settings, allowed, shards,
+                           io::directories_in_memory(broker::configured_log_dirs(settings)));
+    auto parts = broker::memory_parts(plan, settings, shards);
     parts.push_back({"total", broker::total_bytes(parts)});
     const auto mebibytes = [](uint64_t bytes) { return static_cast<double>(bytes) / 1048576; };
     notice(fmt::format("memory plan for {} shard(s) in the {:.0f} MiB of this machine or cgroup:",

@@ -30,9 +30,11 @@
 #include "base/settings/quorum.h"
 #include "base/version.h"
 #include "config/descriptors.h"
+#include "config/log_dirs.h"
 #include "config/memory_fit.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
+#include "io/file_system_traits.h"
 #include "io/heap.h"
 #include "io/memory_limit.h"
 #include "io/thread_budget.h"
@@ -200,7 +202,10 @@ int run_node(const Configured& configured,
     const uint32_t shards = shard_count(configured.settings);
     io::BackendOptions options{.shards = shards, .is_broker = true};
     const uint64_t allowed = io::memory_limit();
-    const broker::MemoryPlan plan = broker::fit_memory(configured.settings, allowed, shards);
+    const auto in_memory =
+        io::directories_in_memory(broker::configured_log_dirs(configured.settings));
+    const broker::MemoryPlan plan =
+        broker::fit_memory(configured.settings, allowed, shards, in_memory);
     io::configure_heap(allowed, plan.returns_large_blocks);
     configure_backend(options, configured.settings, plan);
     options.warn = [&log](const std::string& line) { log.write(LogLevel::warning, line); };
@@ -208,6 +213,7 @@ int run_node(const Configured& configured,
     io::Backend backend(std::move(options));
     BrokerParts parts{.settings = configured.settings, .shards = {}, .log = log, .faults = {}};
     parts.memory_limit = allowed;
+    parts.directories_in_memory = in_memory;
     parts.host_name =
         machine_name(configured.settings.list(setting::kControllerQuorumBootstrapServers));
     for (const std::string& name : broker::key_files(parts.settings)) {

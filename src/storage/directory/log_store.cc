@@ -11,6 +11,7 @@
 #include "storage/directory/log_remover.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/disk/offset_checkpoint.h"
+#include "storage/journal/journal_sizes.h"
 #include "storage/journal/shared_writer.h"
 #include "storage/load/log_load.h"
 #include "storage/log/log_erase.h"
@@ -35,6 +36,7 @@ struct StoreParts {
     SharedWriters shared_writers{ports, settings};
     /// The store whose cleaner pool and shared writers all shards use.
     StoreParts* first = this;
+    std::map<std::string, StorageSettings> directory_settings;
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
     LogMoves moves{ports.runtime};
@@ -138,8 +140,10 @@ void LogStore::configure(const StorageSettings& settings) {
     own.cleaner_map_bytes = settings.cleaner_map_bytes;
     own.cleaner_io_bytes = settings.cleaner_io_bytes;
     own.cleaner_bytes_per_second = settings.cleaner_bytes_per_second;
-    for (auto& [path, directory] : parts_->directories)
+    for (auto& [path, directory] : parts_->directories) {
+        parts_->directory_settings.at(path) = settings_of_directory(own, path);
         directory->upkeep().cleaner().settings_changed();
+    }
 }
 
 const StorageSettings& LogStore::settings() const { return parts_->settings; }
@@ -161,7 +165,9 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     // Nobody can tell which directories are on one disk: they are treated as if all were.
     const uint64_t sharing = uint64_t{parts_->settings.shards} * directories.size();
     for (const ServedDirectory& served : directories) {
-        const ShardResources shard{parts_->ports,           parts_->settings,
+        StorageSettings& settings = parts_->directory_settings[served.path];
+        settings = settings_of_directory(parts_->settings, served.path);
+        const ShardResources shard{parts_->ports,           settings,
                                    parts_->observer,        parts_->index_cache,
                                    parts_->producer_budget, parts_->first->shared_writers};
         auto directory =

@@ -65,6 +65,22 @@ TEST(MemoryPlan, AllPartsFitTogetherWithEveryFeature) {
               sum_of(plan_memory(0, 1024 * kMebibyte, 2)));
 }
 
+TEST(MemoryPlan, JournalsOnATmpfsTakeASixteenthOfTheMemoryOrOfItsSize) {
+    using Sizes = std::map<std::string, uint64_t>;
+    const auto journals = [](uint64_t allowed, const Sizes& directories) {
+        const MemoryPlan plan = fit_memory(Settings(), allowed, 8, directories);
+        const std::vector<MemoryPart> parts = memory_parts(plan, Settings(), 8);
+        EXPECT_LE(total_bytes(parts), plannable_bytes(allowed));
+        const auto part = std::ranges::find(parts, "journals on tmpfs", &MemoryPart::name);
+        return part == parts.end() ? 0 : part->bytes / kMebibyte;
+    };
+    EXPECT_EQ(journals(512 * kMebibyte, {}), 0U);
+    EXPECT_EQ(journals(512 * kMebibyte, {{"/a", 0}}), 32U);
+    EXPECT_EQ(journals(512 * kMebibyte, {{"/a", 0}, {"/b", 8192 * kMebibyte}}), 32U);
+    EXPECT_EQ(journals(65'536 * kMebibyte, {{"/a", 256 * kMebibyte}}), 16U);
+    EXPECT_EQ(journals(65'536 * kMebibyte, {{"/a", 0}}), 8 * 208U);
+}
+
 TEST(MemoryPlan, TheReadCacheTakesASixteenthUpToItsMaximum) {
     for (const uint64_t machine : {64U, 1024U, 8192U}) {
         const MemoryPlan plan = plan_memory(0, machine * kMebibyte, 2);
