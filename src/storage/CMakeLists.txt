@@ -10,8 +10,8 @@ ottla_module(storage
         journal/journal_format.cc journal/journal_replay.cc journal/pending_format.cc journal/pending_replay.cc
         journal/pending_file.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
         journal/chunk_pool.cc journal/early_copy.cc journal/shared_format.cc journal/shared_writer.cc
-    UNIT journal/backlog_detector.cc journal/commit_planner.cc journal/device_model.cc
     UNIT journal/block_eraser.cc journal/journal_eraser.cc journal/journal_sizes.cc
+    UNIT journal/backlog_detector.cc journal/commit_planner.cc journal/device_model.cc journal/log_shape.cc
     UNIT disk/offset_checkpoint.cc
         read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/log_view.cc
         read/mapped_read.cc read/segment_reader.cc
@@ -30,5 +30,6 @@ ottla_module(storage
         upkeep/log_cleaner.cc upkeep/offset_map.cc
     UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc directory/found_logs.cc
         directory/known_logs.cc directory/log_directory.cc directory/log_remover.cc directory/log_store.cc
-        directory/meta_properties.cc directory/recovery.cc directory/recovery_apply.cc directory/replayed_file.cc
-        directory/shard_directory.cc)
+        directory/meta_properties.cc directory/shard_directory.cc
+    UNIT directory/journaled_log.cc directory/log_replay.cc directory/recovery.cc directory/replay_plan.cc
+        directory/replayed_file.cc)

@@ -107,6 +107,7 @@ std::optional<std::string> LogState::cannot_become(const LogState& cleaned) cons
 void LogModel::apply(LogState& state, const LogChange& change) {
     switch (change.kind) {
         case LogChange::Kind::create:
+        case LogChange::Kind::restart:
             state = LogState{
                 .exists = true, .start = change.offset, .end = change.offset, .batches = {}};
             return;
@@ -125,13 +126,12 @@ void LogModel::apply(LogState& state, const LogChange& change) {
             state.start = change.offset;
             state.end = std::max(state.end, state.start);
             return;
-        case LogChange::Kind::leap: state.end = std::max(state.end, change.offset); return;
         case LogChange::Kind::remove: state = LogState{}; return;
     }
 }
 
 size_t LogModel::add(const LogChange& change) {
-    announced_.clear();
+    announced_.reset();
     apply(now_, change);
     if (change.kind != LogChange::Kind::append) told_ = std::min(told_, now_.end);
     if (change.kind == LogChange::Kind::create) told_ = change.offset;
@@ -249,7 +249,7 @@ bool LogModel::has_all_but_one(const LogState& wanted, const LogState& found) co
 
 std::optional<std::string> LogModel::is_explained_with_a_hole(const LogState& found) const {
     std::vector<LogChange> changes = changes_;
-    changes.insert(changes.end(), announced_.begin(), announced_.end());
+    if (announced_) changes.push_back(*announced_);
     const size_t promised = unsynced_lost_ ? durable_ : acknowledged();
     LogState state = base_;
     for (size_t done = 0; done <= changes.size(); ++done) {
@@ -261,12 +261,7 @@ std::optional<std::string> LogModel::is_explained_with_a_hole(const LogState& fo
 }
 
 std::optional<std::string> LogModel::recovered(const LogState& found) {
-    // A log that starts over is first truncated to its start, which retention may have moved meanwhile.
-    const bool starts_over = announced_.size() > 1 && announced_[1].kind == LogChange::Kind::leap;
-    if (starts_over && found.start <= start_limit_) {
-        announced_[0].offset = std::max(announced_[0].offset, found.start);
-    }
-    for (const LogChange& change : std::exchange(announced_, {})) add(change);
+    if (const std::optional<LogChange> change = announced_) add(*change);
     const size_t promised = unsynced_lost_ ? durable_ : acknowledged();
     LogState state = base_;
     std::string wrong;

@@ -56,10 +56,10 @@ struct LogState {
 };
 
 struct LogChange {
-    /// leap: an empty log goes on further up.
-    enum class Kind : uint8_t { create, append, truncate, move_start, leap, remove };
+    /// restart: all batches go, and the log starts and ends further up.
+    enum class Kind : uint8_t { create, append, truncate, move_start, restart, remove };
     Kind kind = Kind::append;
-    Offset offset;    ///< create: start; truncate, move_start, leap: where
+    Offset offset;    ///< create: start; truncate, move_start, restart: where
     BatchFact batch;  ///< append
 };
 
@@ -70,11 +70,10 @@ public:
     [[nodiscard]] const LogState& now() const { return now_; }
     /// The index of the change that `change` became.
     size_t add(const LogChange& change);
-    /// These have been asked for together and will be added when they are done; a crash before may find
-    /// the first ones done, or all.
-    void announce(std::vector<LogChange> changes) { announced_ = std::move(changes); }
-    /// They were refused.
-    void withdraw() { announced_.clear(); }
+    /// It has been asked for and will be added when it is done; a crash before finds all of it, or nothing.
+    void announce(const LogChange& change) { announced_ = change; }
+    /// It was refused.
+    void withdraw() { announced_.reset(); }
     /// Retention may have moved the start up to there, and nobody has looked yet.
     void start_may_reach(Offset limit) { start_limit_ = std::max(start_limit_, limit); }
     /// Change `index` and all before it are durable.
@@ -106,7 +105,7 @@ private:
     size_t durable_ = 0;       ///< of `changes_`, how many are known to be synced
     size_t acknowledged_ = 0;  ///< ... and to be written
     bool unsynced_lost_ = false;
-    std::vector<LogChange> announced_;
+    std::optional<LogChange> announced_;
     LogState now_;
     Offset told_;  ///< highest durable end since the last truncation
     Offset start_limit_{-1};

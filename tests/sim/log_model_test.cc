@@ -112,16 +112,14 @@ TEST(LogModel, OfALogThatBeginsAnewTheOldRecordsAreThereOrNone) {
     model.add(append(batch(0, 1, 7)));
     model.add(append(batch(1, 1, 8)));
     EXPECT_FALSE(model.durable_end_moved(Offset{2}));
-    using Kind = LogChange::Kind;
-    model.announce({{.kind = Kind::truncate, .offset = Offset{0}, .batch = {}},
-                    {.kind = Kind::leap, .offset = Offset{50}, .batch = {}},
-                    {.kind = Kind::move_start, .offset = Offset{50}, .batch = {}}});
+    model.announce({.kind = LogChange::Kind::restart, .offset = Offset{50}, .batch = {}});
     const auto accepts = [&model](int64_t start, int64_t end, std::vector<BatchFact> batches) {
         LogModel copy = model;
         return !copy.recovered({true, Offset{start}, Offset{end}, std::move(batches)});
     };
     EXPECT_TRUE(accepts(0, 2, {batch(0, 1, 7), batch(1, 1, 8)}));
-    EXPECT_TRUE(accepts(0, 0, {}));
+    EXPECT_FALSE(accepts(0, 0, {})) << "the truncation alone";
+    EXPECT_FALSE(accepts(0, 50, {})) << "the new end alone";
     EXPECT_TRUE(accepts(50, 50, {}));
     EXPECT_FALSE(accepts(0, 1, {batch(0, 1, 7)})) << "no part of them";
     EXPECT_FALSE(accepts(0, 50, {batch(0, 1, 7)}));

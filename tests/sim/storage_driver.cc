@@ -91,8 +91,8 @@ void LogDriver::read_failed(const Error& error) {
 }
 
 size_t LogDriver::change(const LogChange& what) {
-    static constexpr std::array kWords = {"create",     "append", "truncate",
-                                          "move start", "leap",   "remove"};
+    static constexpr std::array kWords = {"create",     "append",  "truncate",
+                                          "move start", "restart", "remove"};
     const size_t index = tested_.model.add(what);
     if (world_.world.verbose()) {
         world_.world.note(fmt::format("{}: {} {} producer {} sequence {} x{}: now {}", tested_.name,
@@ -390,7 +390,7 @@ Task<> LogDriver::truncate() {
         static_cast<int64_t>(tested_.random.between(0, static_cast<uint64_t>(most)));
     const Offset to = now.end - back;
     const LogChange cut{.kind = LogChange::Kind::truncate, .offset = to, .batch = {}};
-    tested_.model.announce({cut});
+    tested_.model.announce(cut);
     tested_.truncated = true;
     ++truncations_;
     const Status done = co_await log_->truncate_to(to);
@@ -416,11 +416,8 @@ Task<> LogDriver::truncate() {
 Task<> LogDriver::begin_anew() {
     const LogState& now = tested_.model.now();
     const Offset at = now.end + static_cast<int64_t>(roles_.below(300));
-    const std::vector<LogChange> changes{
-        {.kind = LogChange::Kind::truncate, .offset = now.start, .batch = {}},
-        {.kind = LogChange::Kind::leap, .offset = at, .batch = {}},
-        {.kind = LogChange::Kind::move_start, .offset = at, .batch = {}}};
-    tested_.model.announce(changes);
+    const LogChange restart{.kind = LogChange::Kind::restart, .offset = at, .batch = {}};
+    tested_.model.announce(restart);
     tested_.truncated = true;
     beginning_anew_ = true;
     ++truncations_;
@@ -430,9 +427,7 @@ Task<> LogDriver::begin_anew() {
         is_fatal(done.error(), "begin anew");
         co_return;
     }
-    size_t last = 0;
-    for (const LogChange& one : changes) last = change(one);
-    tested_.model.durable_through(last);
+    tested_.model.durable_through(change(restart));
     tested_.replicated = std::max(tested_.replicated, at);
     if (log_->log_end() != at || log_->log_start() != at) {
         failed(fmt::format("begun anew at {}, it is {} to {}", at.value(),

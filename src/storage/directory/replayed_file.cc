@@ -8,12 +8,12 @@
 
 namespace ottla::storage {
 
-Task<Status> ReplayedFile::open() {
+Task<Status> ReplayedFile::open(bool may_create) {
     unlink();
     if (file_ != nullptr) co_return Status();
     OpenOptions options;
     options.write = true;
-    options.create = true;
+    options.create = may_create;
     CO_TRY(file_, co_await files_.open(path_, options));
     ++among_.open;
     // Later nobody but us has changed it.

@@ -34,8 +34,8 @@ public:
     ReplayedFile& operator=(const ReplayedFile&) = delete;
     ~ReplayedFile() { close(); }
 
-    /// Makes it if there is none. It is open until the next `rest`.
-    Task<Status> open();
+    /// It is open until the next `rest`.
+    Task<Status> open(bool may_create = true);
     /// Closed if there are too many, now or before the next `open`.
     void rest();
 

@@ -30,8 +30,6 @@ CatalogueEntry catalogue_entry(const LogState& log) {
     entry.epochs_known = true;
     // While segments change places the files are neither as they were nor as they will be.
     if (log.is_swapping()) return entry;
-    // Until a truncation has read the remaining batches, the producers and the last segment's largest timestamp are wrong.
-    if (log.snapshots().is_state_outdated()) return entry;
     entry.end = log.ends().end();
     size_t inlined = 0;
     for (const auto& segment : log.segments()) {

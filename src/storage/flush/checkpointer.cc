@@ -259,7 +259,11 @@ Task<Status> Checkpointer::write_catalogue() {
     }
     Buffer bytes = writer.finish();
     const bool durable = co_await space_.becomes_durable(home_.journal().progress().newest_group);
-    if (!durable) bytes = co_await basic_catalogue();  // A full disk.
+    if (!durable) {  // A full disk.
+        Result<Buffer> basic = co_await basic_catalogue();
+        if (!basic) catalogue_outdated_ = true;
+        CO_TRY(bytes, std::move(basic));
+    }
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
     const std::string path = StateLocation::guard(home_.path()).path(catalogue_file_name(shard));
@@ -269,14 +273,16 @@ Task<Status> Checkpointer::write_catalogue() {
     co_return co_await snapshots.write(logs_);
 }
 
-/// Without pictures it is true whatever the journal loses.
-Task<Buffer> Checkpointer::basic_catalogue() const {
+/// Without pictures it is true whatever the journal loses, unless that is the restart of a log.
+Task<Result<Buffer>> Checkpointer::basic_catalogue() const {
     TimeSlice slice(home_.runtime());
     CatalogueWriter writer(home_.served().directory_id, home_.journal().progress().journal_id);
     for (const uint64_t instance : logs_.instances()) {
         if (slice.is_over()) co_await slice.yield();
         if (logs_.find(instance) == nullptr) continue;
         const LogFiles& log = *logs_.find(instance);
+        if (log.state().ends().start() > log.state().ends().durable())
+            co_return fail(ErrorCode::no_space, home_.path() + ": the journal lacks disk space");
         CatalogueEntry entry = basic_catalogue_entry(log.state());
         // The file of the leader epochs says less than the batches, which have to be walked.
         entry.snapshot_lost = log.state().epochs().is_file_due();

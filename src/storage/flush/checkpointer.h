@@ -59,7 +59,7 @@ private:
     Task<Status> sync_log(uint64_t instance, SyncBy by);
     void dirty_again(const std::vector<uint64_t>& instances);
     Task<Status> write_catalogue();
-    Task<Buffer> basic_catalogue() const;
+    Task<Result<Buffer>> basic_catalogue() const;
     Task<Status> finish_logs();
     Task<Status> finish_log(uint64_t instance);
 

@@ -11,7 +11,7 @@ bool InterimSnapshots::plan(LogState& log) {
     const StorageSettings& settings = log.directory().settings();
     const size_t producers = log.producers().size();
     if (producers <= settings.catalogue_max_producers || bytes_ >= kMaxHeldBytes) return false;
-    if (log.is_deleted() || log.is_copy() || log.snapshots().is_state_outdated()) return false;
+    if (log.is_deleted() || log.is_copy()) return false;
     const Segment& active = log.segments().active();
     const uint64_t uncovered = log.snapshots().uncovered_bytes(active.base(), active.size());
     if (uncovered <= producers * settings.snapshot_bytes_per_producer ||

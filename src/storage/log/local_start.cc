@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "storage/log/log_instance.h"
+#include "storage/log/log_truncate.h"
 #include "storage/log/producer_recovery.h"
+#include "storage/log/reshape.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -90,24 +92,12 @@ Task<Status> leap_over_remote_part(LogInstance& log, RemoteState base) {
         co_await write_remote_state(log, base.local_start, producers.snapshot(), epochs);
     log.files().queue().give_back();
     CO_TRY_STATUS(check_state_write(log, written));
-    state.leap_behind_remote(base.log_start, base.local_start, std::move(base.epochs),
-                             std::move(producers));
-    // The starts never pass the durable end.
-    CO_TRY_STATUS(co_await log.directory().journal().wait_durable(state.marked_group()));
-    CO_TRY_STATUS(state.usable());
-    state.move_local_start(base.local_start);
-    state.note_high_watermark(base.local_start);
     const bool is_tiered = state.config().tiering.is_enabled || state.is_copy();
-    co_return state.delete_before(is_tiered ? base.log_start : base.local_start);
-}
-
-Task<Status> while_holding_shape(LogInstance& log, Task<Status> change) {
-    CO_TRY_STATUS(log.state().usable());
-    const Gate::Pass pass = log.users().enter();
-    if (!pass || !log.shape().try_take(1)) co_return busy_log(log.state());
-    Status done = co_await std::move(change);
-    log.shape().give_back(1);
-    co_return done;
+    const Offset log_start =
+        is_tiered ? std::max(base.log_start, state.ends().log_start()) : base.local_start;
+    state.restart_behind_remote(log_start, base.local_start, std::move(base.epochs),
+                                std::move(producers));
+    co_return co_await wait_for_restart(state);
 }
 
 }  // namespace
@@ -121,14 +111,16 @@ Task<Result<RemoteState>> remote_state_of(LogInstance& log) {
 }
 
 Task<Status> delete_local_before(Log& log, Offset offset) {
-    co_return co_await while_holding_shape(log.instance(),
-                                           drop_local_segments(log.instance(), offset));
+    if (log.instance().shape().free() == 0) co_return busy_log(log.instance().state());
+    auto change = [offset](LogInstance& own) { return drop_local_segments(own, offset); };
+    co_return co_await reshape(log, change);
 }
 
 Task<Status> restart_behind_remote(Log& log, RemoteState base) {
     CHECK(base.log_start <= base.local_start, "the remote part lies before the local one");
-    co_return co_await while_holding_shape(log.instance(),
-                                           leap_over_remote_part(log.instance(), std::move(base)));
+    if (log.instance().shape().free() == 0) co_return busy_log(log.instance().state());
+    auto change = [&base](LogInstance& own) { return leap_over_remote_part(own, std::move(base)); };
+    co_return co_await reshape(log, change);
 }
 
 }  // namespace ottla::storage

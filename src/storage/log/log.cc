@@ -8,31 +8,10 @@
 
 #include "base/prefetch.h"
 #include "storage/log/log_truncate.h"
+#include "storage/log/reshape.h"
 #include "storage/state/producer_batches.h"
 
 namespace ottla::storage {
-
-namespace {
-
-/// Runs `change` on the log's current instance, while holding that instance's shape.
-Task<Status> reshape(const std::unique_ptr<LogInstance>& current,
-                     Task<Status> (*change)(LogInstance&, Offset),
-                     Offset offset) {
-    for (;;) {
-        LogInstance& log = *current;
-        CO_TRY_STATUS(log.state().usable());
-        const Gate::Pass pass = log.users().enter();
-        CO_TRY_STATUS(co_await log.shape().take(1));
-        Status done;
-        // Its copy in another directory may have taken its place meanwhile.
-        const bool moved = current.get() != &log;
-        if (!moved) done = co_await change(log, offset);
-        log.shape().give_back(1);
-        if (!moved) co_return done;
-    }
-}
-
-}  // namespace
 
 Log::Log(std::unique_ptr<LogInstance> instance) : instance_(std::move(instance)) {
     instance_->set_owner(*this);
@@ -108,19 +87,15 @@ Result<Offset> Log::delete_records(Offset before) {
 }
 
 Task<Status> Log::sync_start() {
-    for (;;) {
-        LogInstance& log = *instance_;
-        CO_TRY_STATUS(log.state().usable());
-        const Gate::Pass pass = log.users().enter();
-        // A copy that is about to take its place may have missed the start that is asked for.
-        CO_TRY_STATUS(co_await log.shape().take(1));
-        log.shape().give_back(1);
-        if (instance_.get() != &log) continue;
-        co_return co_await log.directory().journal().wait_durable(log.state().marked_group());
-    }
+    // A copy that is about to take its place may have missed the start that is asked for.
+    return reshape(*this, [](LogInstance& log) {
+        return log.directory().journal().wait_durable(log.state().marked_group());
+    });
 }
 
-Task<Status> Log::truncate_to(Offset offset) { return reshape(instance_, truncate_log, offset); }
+Task<Status> Log::truncate_to(Offset offset) {
+    return reshape(*this, [offset](LogInstance& log) { return truncate_log(log, offset); });
+}
 
 Offset Log::noted_high_watermark() const { return instance_->state().ends().high_watermark(); }
 
@@ -149,8 +124,8 @@ Task<Status> Log::restart_at(Offset offset) {
                                    "offset {1}",
                                    path(), log_end().value(), offset.value()));
     }
-    CO_TRY_STATUS(co_await reshape(instance_, restart_log, offset));
-    co_return co_await sync_start();
+    auto change = [offset](LogInstance& log) { return restart_log(log, offset); };
+    co_return co_await reshape(*this, change);
 }
 
 const ProducerState& Log::producers() const { return instance_->state().producers(); }

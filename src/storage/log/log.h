@@ -109,9 +109,8 @@ public:
     /// not in memory any more: so many that nobody counts them.
     [[nodiscard]] size_t bytes_between(Offset from, Offset to) const;
 
-    /// The batch that holds `offset` and everything behind it goes. Memory at the first resumption,
-    /// file effects follow in the lane; returns when the producer state has been rebuilt. No append
-    /// meanwhile.
+    /// The batch that holds `offset` and everything behind it goes. The log and its producer state
+    /// change in one step, or not at all; file effects follow in the lane. No append meanwhile.
     Task<Status> truncate_to(Offset offset);
     /// The leader has nothing below `offset` any more: all records and producers go, and the log begins
     /// anew there (Kafka's truncateFullyAndStartAt). The call returns once that is durable; an earlier crash

@@ -24,23 +24,23 @@ Error passed_by_start(const LogState& log, Offset offset) {
 class LargestTime final : public BatchVisitor {
 public:
     void visit(const BatchView& batch, uint64_t) override {
-        if (batch.max_timestamp() <= time) return;
-        time = batch.max_timestamp();
-        offset = batch.last_offset();
+        if (batch.max_timestamp() > entry.timestamp)
+            entry = {batch.max_timestamp(), batch.last_offset()};
     }
-    WallTime time = kNoTimestamp;
-    Offset offset{0};
+    TimeIndex::Entry entry;
 };
 
-/// Behind the last entry of the time index a larger one may be left, which only the batches know.
-Task<Status> find_largest_time(const LogState& log, LogReader& reader) {
-    const std::shared_ptr<Segment> last = log.segments().back();
-    const Offset indexed = last->indexes().times().last().offset;
-    const Offset from = std::max({indexed, last->base(), log.ends().start()});
+/// Of the batches in front of `place`, in its segment. Behind the last entry of the time index only they know it.
+Task<Result<TimeIndex::Entry>> largest_time_before(LogInstance& instance, BatchPlace place) {
+    const TimeIndex& times = place.segment->indexes().times();
+    size_t kept = times.size();
+    while (kept > 0 && times.entry(kept - 1).offset >= place.base) --kept;
     LargestTime largest;
-    CO_TRY_STATUS(co_await reader.visit_batches(from, log.ends().end(), largest));
-    last->note_largest_time(largest.time, largest.offset);
-    co_return Status();
+    largest.entry = {kNoTimestamp, place.segment->base()};
+    if (kept > 0) largest.entry = times.entry(kept - 1);
+    const Offset from = std::max(largest.entry.offset, instance.state().ends().start());
+    CO_TRY_STATUS(co_await instance.reader().visit_batches(from, place.base, largest));
+    co_return largest.entry;
 }
 
 struct CutPoint {
@@ -49,7 +49,14 @@ struct CutPoint {
     IndexPin indexes;
 };
 
-/// Where a truncation to `offset` ends the log. The result is valid until the caller suspends.
+/// Its start may have moved meanwhile: refused then, as if it had done so before.
+Status check_cut(const LogState& log, Offset offset, const BatchPlace& place) {
+    TRY_STATUS(log.usable());
+    if (offset >= log.ends().start() && log.segments().holds(*place.segment)) return {};
+    return std::unexpected(passed_by_start(log, offset));
+}
+
+/// Where a truncation to `offset` ends the log. A caller that suspends calls check_cut again.
 Task<Result<CutPoint>> find_cut(LogInstance& instance, Offset offset) {
     const LogState& log = instance.state();
     auto located = co_await locate(instance, offset);
@@ -66,25 +73,40 @@ Task<Result<CutPoint>> find_cut(LogInstance& instance, Offset offset) {
         if (place.segment != floor) place = {floor, floor->size(), offset};
     }
     CO_TRY(IndexPin pin, co_await instance.indexes().ensure(place.segment));
-    CO_TRY_STATUS(log.usable());
-    // Its start may have moved meanwhile: refused then, as if it had done so before.
-    const bool passed = offset < log.ends().start() || !log.segments().holds(*place.segment);
-    if (passed) co_return std::unexpected(passed_by_start(log, offset));
+    CO_TRY_STATUS(check_cut(log, offset, place));
     co_return CutPoint{.place = std::move(place), .indexes = std::move(pin)};
 }
 
-/// Removes all batches and all producers, and moves the log end to `offset`.
-Task<Status> leap(LogInstance& instance, Offset offset) {
+Task<Result<Truncation>> prepare_truncation(LogInstance& instance, BatchPlace place) {
+    const LogState& log = instance.state();
+    CO_TRY(const TimeIndex::Entry largest, co_await largest_time_before(instance, place));
+    if (log.directory().settings().faults.planted("keep-producers-over-truncation"))
+        co_return Truncation{std::move(place), log.producers(), largest};
+    CO_TRY(ProducerState producers,
+           co_await producers_after_truncation(log, instance.reader(), place.base));
+    co_return Truncation{std::move(place), std::move(producers), largest};
+}
+
+/// offset_out_of_range: retention has deleted what was about to be read.
+Task<Status> try_truncate(LogInstance& instance, Offset offset) {
     LogState& log = instance.state();
-    while (log.ends().start() < log.ends().end()) {
-        const Offset start = log.ends().start();
-        const Result<CutPoint> cut = co_await find_cut(instance, start);
-        if (!cut && log.ends().start() != start) continue;  // Retention has moved the start.
-        if (!cut) co_return std::unexpected(cut.error());
-        log.leap_to(offset, &cut->place);
-        co_return Status();
+    CO_TRY(const CutPoint cut, co_await find_cut(instance, offset));
+    Result<Truncation> truncation = co_await prepare_truncation(instance, cut.place);
+    // A replica that cannot be truncated cannot follow its leader.
+    const bool is_of_disk =
+        !truncation && (truncation.error().code == ErrorCode::io_error ||
+                        truncation.error().code == ErrorCode::kafka_storage_error);
+    if (is_of_disk) log.directory().fail_with(truncation.error());
+    CO_TRY_STATUS(truncation);
+    CO_TRY_STATUS(check_cut(log, offset, cut.place));
+    log.truncate(*std::move(truncation));
+    const bool late_flush =
+        log.directory().settings().faults.planted("late-flush-undoes-truncation");
+    if (late_flush && log.flush().is_under_way() && cut.place.segment->file().is_open()) {
+        // The planted bug: the file is cut beside a write that is on its way, and not in the lane.
+        log.effects().last().position = UINT64_MAX;
+        CO_TRY_STATUS(co_await cut.place.segment->file().truncate(cut.place.position));
     }
-    if (offset > log.ends().end()) log.leap_to(offset, nullptr);
     co_return Status();
 }
 
@@ -103,33 +125,20 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
                         "{}",
                         log.identity().path, offset.value(), log.ends().start().value()));
     }
-    CO_TRY(const CutPoint cut, co_await find_cut(instance, offset));
-    const BatchPlace& place = cut.place;
-    log.cut(place);
-    const bool late_flush =
-        log.directory().settings().faults.planted("late-flush-undoes-truncation");
-    if (late_flush && log.flush().is_under_way() && place.segment->file().is_open()) {
-        // The planted bug: the file is cut beside a write that is on its way, and not in the lane.
-        log.effects().last().position = UINT64_MAX;
-        CO_TRY_STATUS(co_await place.segment->file().truncate(place.position));
+    for (;;) {
+        const Offset start = log.ends().start();
+        const Status done = co_await try_truncate(instance, offset);
+        const bool was_overtaken = !done && done.error().code == ErrorCode::offset_out_of_range &&
+                                   log.ends().start() != start && log.ends().start() <= offset;
+        if (!was_overtaken) co_return done;
     }
-    const bool keeps_producers =
-        log.directory().settings().faults.planted("keep-producers-over-truncation");
-    Status rebuilt;
-    Offset start{0};
-    do {
-        start = log.ends().start();
-        rebuilt = co_await find_largest_time(log, instance.reader());
-        if (rebuilt && !keeps_producers)
-            rebuilt = co_await rebuild_producers(instance.files(), instance.reader());
-        // Retention may take what was about to be read: then from where the log begins now.
-    } while (!rebuilt && rebuilt.error().code == ErrorCode::offset_out_of_range &&
-             log.ends().start() != start);
-    // Of producers as they were before the cut nobody may make a snapshot.
-    const bool disk = !rebuilt && (rebuilt.error().code == ErrorCode::io_error ||
-                                   rebuilt.error().code == ErrorCode::kafka_storage_error);
-    if (disk) log.directory().fail_with(rebuilt.error());
-    co_return rebuilt;
+}
+
+Task<Status> wait_for_restart(LogState& log) {
+    CO_TRY_STATUS(co_await log.directory().journal().wait_durable(log.marked_group()));
+    // What the leader has deleted was committed.
+    log.note_high_watermark(log.ends().start());
+    co_return log.usable();
 }
 
 Task<Status> restart_log(LogInstance& instance, Offset offset) {
@@ -137,13 +146,15 @@ Task<Status> restart_log(LogInstance& instance, Offset offset) {
     LogState& log = instance.state();
     CO_TRY_STATUS(log.usable());
     log.begin_epoch(kNoLeaderEpoch);
-    CO_TRY_STATUS(co_await leap(instance, offset));
-    // In memory, the start never passes the durable end.
-    CO_TRY_STATUS(co_await log.directory().journal().wait_durable(log.marked_group()));
-    CO_TRY_STATUS(log.delete_before(offset));
-    // What the leader has deleted was committed.
-    log.note_high_watermark(offset);
-    co_return Status();
+    std::optional<CutPoint> cut;
+    while (!cut && log.ends().start() < log.ends().end()) {
+        const Offset start = log.ends().start();
+        Result<CutPoint> found = co_await find_cut(instance, start);
+        if (!found && log.ends().start() != start) continue;  // Retention has moved the start.
+        CO_TRY(cut, std::move(found));
+    }
+    log.restart(offset, cut ? &cut->place : nullptr);
+    co_return co_await wait_for_restart(log);
 }
 
 }  // namespace ottla::storage

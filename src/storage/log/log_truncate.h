@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Truncation. Memory shows it at once, the files follow in the lane, and the producer state is rebuilt.
+// Truncation and restart. Each first reads what it needs, which changes nothing and may fail. Then the log changes in
+// one step, with one journal group, and the files follow in the lane.
 #pragma once
 
 #include "storage/log/log_instance.h"
@@ -9,8 +10,10 @@ namespace ottla::storage {
 /// Removes the batch that holds `offset`, and all behind it. The caller holds the log's shape.
 Task<Status> truncate_log(LogInstance& instance, Offset offset);
 
-/// Removes all batches and all producers, and moves the log start and end to `offset`, which is not below the end. A crash
-/// leaves all of that or none. The caller holds the log's shape, so that no copy takes over with the new end alone.
+/// Removes all batches and all producers, and moves the log start and end to `offset`, which is not below the end. It
+/// returns once that is durable. The caller holds the log's shape.
 Task<Status> restart_log(LogInstance& instance, Offset offset);
+/// The end of either kind of restart: it waits until that is durable, and moves the high watermark.
+Task<Status> wait_for_restart(LogState& log);
 
 }  // namespace ottla::storage

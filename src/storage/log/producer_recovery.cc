@@ -16,47 +16,57 @@ constexpr uint64_t kMostSnapshot = 256ULL * 1024 * 1024;
 /// How far below a snapshot batches are looked at again, to fill the windows of its producers.
 constexpr uint64_t kScanWindowBytes = 4ULL * 1024 * 1024;
 
-/// Batches from `from` on change the state, those before it only fill windows.
-class ProducerFeeder final : public BatchVisitor {
+struct ScanOptions {
+    /// The scan covers the batches below it.
+    Offset end{0};
+    /// It starts from a snapshot at or below this offset.
+    Offset max_snapshot{0};
+    /// The state is for appends and reads, and not only for a snapshot or an index.
+    bool is_served = false;
+    bool collects_aborted = false;
+};
+
+/// What the batches behind a snapshot add to it. It changes nothing in the log.
+class ProducerScan final : public BatchVisitor {
 public:
-    ProducerFeeder(const LogState& log,
-                   ProducerState& producers,
-                   Offset from,
-                   Offset unindexed_from)
-        : log_(log), producers_(producers), from_(from), unindexed_from_(unindexed_from) {}
-    void visit(const BatchView& batch, uint64_t) override {
-        if (batch.offset_end() > from_) {  // It may begin below the log's start.
-            Segment& segment = *log_.segments()[log_.segments().index_of(batch.base_offset())];
-            if (segment.indexes().lacks_transactions() || batch.base_offset() >= unindexed_from_) {
-                apply_batch(producers_, batch, segment.indexes());
-            } else {
-                apply_batch(producers_, batch);
-            }
-        } else if (batch.has_producer() && !batch.is_control()) {
-            producers_.remember_older(producer_batch(batch));
-        }
-    }
+    /// A marker, and the base offset of its batch.
+    struct Abort {
+        Offset at;
+        AbortedTransaction transaction;
+    };
+
+    ProducerScan(const LogState& log, LogReader& reader, ScanOptions options)
+        : producers(log.directory().settings().faults, log.directory().producer_budget()),
+          log_(log),
+          reader_(reader),
+          options_(options) {}
+
+    Task<Status> run();
+
+    ProducerState producers;
+    std::vector<Abort> aborted;
+    /// The snapshots that could not be parsed. There is no error for one that is only torn.
+    std::vector<std::pair<Offset, Status>> invalid_snapshots;
 
 private:
+    Task<bool> load_snapshot(Offset offset);
+    [[nodiscard]] bool may_lack_marker(Offset snapshot) const;
+    Task<Status> scan_from(Offset snapshot);
+    void visit(const BatchView& batch, uint64_t position) override;
+    /// No batch lies between the last one and `offset`.
+    void note_gap_until(Offset offset);
+
     const LogState& log_;
-    ProducerState& producers_;
-    Offset from_;
-    Offset unindexed_from_;
+    LogReader& reader_;
+    const ScanOptions options_;
+    /// The batches from here on change the state, and those before it only fill windows.
+    Offset from_{0};
+    Offset next_{0};
+    /// A scan has met what compaction leaves of a batch that it removes: a gap, or an empty batch.
+    bool has_met_removal_ = false;
 };
 
-class StateFeeder final : public BatchVisitor {
-public:
-    StateFeeder(ProducerState& state, Offset end) : state_(state), end_(end) {}
-    void visit(const BatchView& batch, uint64_t) override {
-        if (batch.base_offset() < end_) apply_batch(state_, batch);
-    }
-
-private:
-    ProducerState& state_;
-    Offset end_;
-};
-
-/// About kWindowBytes of batches below `from`: where they begin.
+/// About kScanWindowBytes of batches below `from`: where they begin.
 Task<Result<Offset>> window_start(const LogState& log, IndexLoader& loader, Offset from) {
     // A copy: retention may take segments away meanwhile.
     const auto first = log.segments().begin();
@@ -86,114 +96,121 @@ std::string snapshot_path(const LogState& log, Offset offset) {
     return log.path_of(offset_file_name(offset, kSnapshotSuffix));
 }
 
-/// Looks for what compaction leaves of a batch that it removes: a gap, or an empty batch.
-class RemovalFinder final : public BatchVisitor {
-public:
-    explicit RemovalFinder(Offset from) : next(from) {}
-    void visit(const BatchView& batch, uint64_t) override {
-        has_found = has_found || batch.base_offset() > next || batch.record_count() == 0;
-        next = batch.offset_end();
+Task<Status> ProducerScan::run() {
+    // A copy: the lane makes and removes snapshots meanwhile.
+    const std::vector<Offset> known = log_.snapshots().offsets();
+    for (size_t i = known.size(); i-- > 0;) {
+        if (known[i] > options_.max_snapshot) continue;
+        const bool is_loaded = co_await load_snapshot(known[i]);
+        if (!is_loaded) continue;
+        // Without its marker, a transaction would stay open and hold back the last stable offset.
+        // A crash can set cleaned_end back, so the batches are checked too.
+        const bool is_doubtful = may_lack_marker(known[i]);
+        if (is_doubtful && (has_met_removal_ || known[i] < log_.cleaned_end())) continue;
+        CO_TRY_STATUS(co_await scan_from(known[i]));
+        if (!is_doubtful || !has_met_removal_) co_return Status();
     }
-    Offset next;
-    bool has_found = false;
-};
-
-/// Whether compaction may have removed the marker of a transaction that is open in `snapshot`, taken at `offset`.
-/// A crash can set cleaned_end back, so the batches are checked too.
-Task<Result<bool>> may_lack_marker(const LogState& log,
-                                   LogReader& reader,
-                                   const ProducerState& snapshot,
-                                   Offset offset) {
-    const bool is_compacted = log.config().compacts || log.cleaned_end() >= Offset{0};
-    if (!is_compacted || !snapshot.first_open_transaction()) co_return false;
-    // The cleaner leaves the active segment alone. The snapshot at a local start has no substitute.
-    if (offset >= log.segments().active().base() || log.ends().has_remote_part()) co_return false;
-    if (offset < log.cleaned_end()) co_return true;
-    RemovalFinder finder(offset);
-    while (!finder.has_found && finder.next < log.segments().active().base()) {
-        const Offset from = finder.next;
-        CO_TRY_STATUS(co_await reader.visit_batches(from, from + 1, finder));
-        // Corrupt batches are skipped: they are no sign of compaction.
-        if (finder.next <= from) finder.next = reader.damage().behind(from);
-        if (finder.next <= from) co_return true;
-        co_await log.directory().runtime().yield();
-    }
-    co_return finder.has_found;
+    producers.clear();
+    co_return co_await scan_from(Offset{0});
 }
 
-/// Of the newest snapshot at or below `at_most` that fits; where the batches that it does not know
-/// begin.
-Task<Result<Offset>> load_snapshot(LogState& log,
-                                   LogReader& reader,
-                                   ProducerState& fresh,
-                                   Offset at_most) {
-    // A copy: the lane makes and removes snapshots meanwhile.
-    const std::vector<Offset> known = log.snapshots().offsets();
-    for (size_t i = known.size(); i-- > 0;) {
-        if (known[i] > at_most) continue;
-        const std::string path = snapshot_path(log, known[i]);
-        auto bytes = co_await read_file(log.directory().files(), path, kMostSnapshot);
-        if (!bytes) continue;
-        // A damaged one costs only a longer walk, from the one before it.
-        if (const Status loaded = fresh.load_snapshot(bytes->span()); !loaded) {
-            // Of a log that is served it may be just about to be written; a truncation below it has
-            // to know about it all the same.
-            if (!log.is_loading()) continue;
-            log.snapshots().forget(known[i]);
-            // Snapshots are written in place, and synced only by the next checkpoint.
-            if (ProducerState::is_torn_snapshot(bytes->span())) continue;
-            log.directory().report({Damage::Kind::state, path, 0,
-                                    fmt::format("ignoring the producer snapshot {}: {}", path,
-                                                loaded.error().detail)});
-            continue;
-        }
-        // It does not say which transactions ended at or above the high watermark, and with them
-        // everything from their beginning on may still change.
-        if (known[i] > log.ends().high_watermark() && fresh.has_ended_transactions()) {
-            fresh.clear();
-            continue;
-        }
-        if (known[i] < log.ends().start()) fresh.clear();
-        // Without its marker, a transaction would stay open and hold back the last stable offset.
-        CO_TRY(const bool is_outdated, co_await may_lack_marker(log, reader, fresh, known[i]));
-        if (!is_outdated) co_return known[i];
-        fresh.clear();
+/// False if it is of no use. That only costs a longer scan, from the one before it.
+Task<bool> ProducerScan::load_snapshot(Offset offset) {
+    producers.clear();
+    const auto bytes =
+        co_await read_file(log_.directory().files(), snapshot_path(log_, offset), kMostSnapshot);
+    if (!bytes) co_return false;
+    if (const Status loaded = producers.load_snapshot(bytes->span()); !loaded) {
+        // Snapshots are written in place, and synced only by the next checkpoint.
+        const bool is_torn = ProducerState::is_torn_snapshot(bytes->span());
+        invalid_snapshots.emplace_back(offset, is_torn ? Status() : loaded);
+        co_return false;
     }
-    co_return Offset{0};
+    // It does not say which transactions ended at or above the high watermark, and with them
+    // everything from their beginning on may still change.
+    const bool is_above_watermark = options_.is_served && offset > log_.ends().high_watermark();
+    if (is_above_watermark && producers.has_ended_transactions()) co_return false;
+    if (offset < log_.ends().start()) producers.clear();
+    co_return true;
+}
+
+/// Whether compaction can have removed the marker of a transaction that is open in the loaded snapshot.
+bool ProducerScan::may_lack_marker(Offset snapshot) const {
+    const bool is_compacted = log_.config().compacts || log_.cleaned_end() >= Offset{0};
+    // The cleaner leaves the active segment alone. The snapshot at a local start has no substitute.
+    return is_compacted && producers.first_open_transaction() &&
+           snapshot < std::min(options_.end, log_.segments().active().base()) &&
+           !log_.ends().has_remote_part();
+}
+
+Task<Status> ProducerScan::scan_from(Offset snapshot) {
+    aborted.clear();
+    next_ = from_ = std::max(log_.ends().start(), snapshot);
+    Offset first = from_;
+    if (options_.is_served && producers.size() > 0) {
+        // Batches above the high watermark were not acknowledged, so they will be retried.
+        const Offset base = log_.segments()[log_.segments().index_of(from_)]->base();
+        const Offset retried = std::min(std::max(log_.ends().high_watermark(), base), from_);
+        CO_TRY(const Offset window,
+               co_await window_start(log_, reader_.context().indexes, retried));
+        // If retention has passed `from_` meanwhile, the read fails.
+        first = std::min(std::max(window, log_.ends().start()), from_);
+    }
+    CO_TRY_STATUS(co_await reader_.visit_batches(first, options_.end, *this));
+    note_gap_until(options_.end);
+    co_return Status();
+}
+
+void ProducerScan::visit(const BatchView& batch, uint64_t /*position*/) {
+    if (batch.offset_end() <= from_) {
+        if (batch.has_producer() && !batch.is_control())
+            producers.remember_older(producer_batch(batch));
+        return;
+    }
+    note_gap_until(batch.record_count() == 0 ? batch.offset_end() : batch.base_offset());
+    next_ = batch.offset_end();
+    const std::optional<AbortedTransaction> abort = apply_batch(producers, batch);
+    if (abort && options_.collects_aborted) aborted.push_back({batch.base_offset(), *abort});
+}
+
+void ProducerScan::note_gap_until(Offset offset) {
+    const Offset end = std::min(offset, log_.segments().active().base());
+    // Corrupt batches are no sign of compaction.
+    while (next_ < end && reader_.damage().behind(next_) > next_)
+        next_ = reader_.damage().behind(next_);
+    has_met_removal_ = has_met_removal_ || next_ < end;
 }
 
 }  // namespace
 
 Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset unindexed_from) {
     LogState& log = files.state();
-    // Until it is complete the old one answers: it says stable of nothing that is not.
-    ProducerState fresh(log.directory().settings().faults, log.directory().producer_budget());
-    const Offset start = log.ends().start();
     // Segments that were walked have to learn of their aborted transactions too.
-    Offset at_most = std::min(log.ends().end(), unindexed_from);
+    Offset max_snapshot = std::min(log.ends().end(), unindexed_from);
     for (const auto& segment : log.segments()) {
-        if (segment->indexes().lacks_transactions()) at_most = std::min(at_most, segment->base());
+        if (segment->indexes().lacks_transactions())
+            max_snapshot = std::min(max_snapshot, segment->base());
     }
-    CO_TRY(const Offset covered, co_await load_snapshot(log, reader, fresh, at_most));
-    const Offset from = std::max(start, covered);
-    Offset look_from = from;
-    if (fresh.size() > 0) {
-        // Batches above the high watermark were not acknowledged, so they will be retried.
-        const Offset base = log.segments()[log.segments().index_of(from)]->base();
-        const Offset retried = std::min(std::max(log.ends().high_watermark(), base), from);
-        CO_TRY(const Offset window, co_await window_start(log, reader.context().indexes, retried));
-        if (log.ends().start() > from) {
-            co_return fail(ErrorCode::offset_out_of_range,
-                           fmt::format("{}: the log start offset changed in the meantime",
-                                       log.identity().path));
-        }
-        look_from = std::clamp(window, log.ends().start(), from);
+    ProducerScan scan(log, reader,
+                      {.end = log.ends().end(),
+                       .max_snapshot = max_snapshot,
+                       .is_served = true,
+                       .collects_aborted = true});
+    CO_TRY_STATUS(co_await scan.run());
+    for (const auto& [offset, why] : scan.invalid_snapshots) {
+        log.snapshots().forget(offset);
+        if (why) continue;
+        const std::string path = snapshot_path(log, offset);
+        log.directory().report(
+            {Damage::Kind::state, path, 0,
+             fmt::format("ignoring the producer snapshot {}: {}", path, why.error().detail)});
     }
-    ProducerFeeder feeder(log, fresh, from, unindexed_from);
-    CO_TRY_STATUS(co_await reader.visit_batches(look_from, log.ends().end(), feeder));
-    fresh.note_high_watermark(log.ends().high_watermark());
-    log.replace_producers(std::move(fresh));
-    // A copy: retention may take segments away meanwhile.
+    for (const auto& [at, transaction] : scan.aborted) {
+        SegmentIndexes& indexes = log.segments()[log.segments().index_of(at)]->indexes();
+        if (indexes.lacks_transactions() || at >= unindexed_from) indexes.add_aborted(transaction);
+    }
+    scan.producers.note_high_watermark(log.ends().high_watermark());
+    log.loading().producers = std::move(scan.producers);
     std::vector<std::shared_ptr<Segment>> closed;
     for (const auto& segment : log.segments()) {
         if (!segment->indexes().lacks_transactions()) continue;
@@ -203,22 +220,18 @@ Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset uninde
     co_return co_await files.folder().finish_recovered(std::move(closed));
 }
 
+Task<Result<ProducerState>> producers_after_truncation(const LogState& log,
+                                                       LogReader& reader,
+                                                       Offset end) {
+    ProducerScan scan(log, reader, {.end = end, .max_snapshot = end, .is_served = true});
+    CO_TRY_STATUS(co_await scan.run());
+    co_return std::move(scan.producers);
+}
+
 Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader, Offset base) {
-    ProducerState state(log.directory().settings().faults, log.directory().producer_budget());
-    Offset from = log.ends().start();
-    const std::vector<Offset> known = log.snapshots().offsets();
-    for (size_t i = known.size(); i-- > 0;) {
-        if (known[i] > base) continue;
-        const auto bytes = co_await read_file(log.directory().files(), snapshot_path(log, known[i]),
-                                              kMostSnapshot);
-        if (!bytes || !state.load_snapshot(bytes->span())) continue;
-        if (known[i] < from) state.clear();
-        from = std::max(from, known[i]);
-        break;
-    }
-    StateFeeder feeder(state, base);
-    if (from < base) CO_TRY_STATUS(co_await reader.visit_batches(from, base, feeder));
-    co_return state;
+    ProducerScan scan(log, reader, {.end = base, .max_snapshot = base});
+    CO_TRY_STATUS(co_await scan.run());
+    co_return std::move(scan.producers);
 }
 
 Task<Result<Buffer>> producer_snapshot_at(const LogState& log, LogReader& reader, Offset base) {

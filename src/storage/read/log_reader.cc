@@ -85,9 +85,9 @@ void LogReader::prefetch(const Wanted& wanted) {
         read_cache_.prefetch(log_, wanted);
 }
 
-Task<Result<LogSlice>> LogReader::read_any(Offset from) {
+Task<Result<LogSlice>> LogReader::read_any(Offset from, Offset end) {
     constexpr size_t kScanBytes = 1024UZ * 1024;
-    return read_cold({from, log_.view.end(), kScanBytes, true}, /*is_fetch=*/false);
+    return read_cold({from, std::min(end, log_.view.end()), kScanBytes, true}, /*is_fetch=*/false);
 }
 
 Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from,
@@ -125,7 +125,7 @@ Task<Result<Offset>> LogReader::search_start(WallTime at) {
 
 Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& visitor) {
     while (from < end) {
-        const auto slice = co_await read_any(from);
+        const auto slice = co_await read_any(from, end);
         const bool damaged = !slice && (slice.error().code == ErrorCode::corrupt ||
                                         slice.error().code == ErrorCode::kafka_storage_error);
         if (damaged && log_.damage.behind(from) > from) {

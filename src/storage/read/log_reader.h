@@ -52,7 +52,7 @@ public:
     /// `is_fetch`: the read goes through the ReadCache.
     Task<Result<LogSlice>> read_cold(Wanted wanted, bool is_fetch);
     void prefetch(const Wanted& wanted);
-    /// Visits the batches of [from, end), in segments and in memory, and passes over corrupt ones.
+    /// Visits the batches that end in (from, end], in segments and in memory, and passes over corrupt ones.
     Task<Status> visit_batches(Offset from, Offset end, BatchVisitor& visitor);
     [[nodiscard]] SoundWalk walk(SealedSegment segment,
                                  size_t piece_bytes = SoundWalk::kWalkPiece) {
@@ -70,7 +70,7 @@ public:
     [[nodiscard]] const ReadContext& context() const { return log_; }
 
 private:
-    Task<Result<LogSlice>> read_any(Offset from);
+    Task<Result<LogSlice>> read_any(Offset from, Offset end = Offset{INT64_MAX});
     Task<Result<Offset>> search_start(WallTime at);
 
     LogDamage damage_;

@@ -5,6 +5,7 @@
 #include <array>
 #include <ranges>
 
+#include "storage/read/fetch_route.h"
 #include "storage/segment/piece_check.h"
 #include "storage/segment/segment_file.h"
 
@@ -69,17 +70,15 @@ size_t entries_below(const OffsetIndex& index, uint64_t position, Offset offset)
     return static_cast<size_t>(end - numbers.begin());
 }
 
-Offset mappable_end(const ReadContext& log, const Wanted& wanted) {
-    if (log.directory.settings().faults.planted("send-unsynced-unverified")) return wanted.upper;
-    return std::min(wanted.upper, log.view.synced());
+std::optional<Offset> mappable_end_of(const ReadContext& log, const Wanted& wanted) {
+    const bool is_planted = log.directory.settings().faults.planted("send-unsynced-unverified");
+    return mappable_end(wanted, log.view.start(), is_planted ? wanted.upper : log.view.synced(),
+                        log.directory.damage_counts().batches != 0);
 }
 
 /// The file that has `wanted.from`, if any of its bytes could be mapped for this reader.
 SegmentFile* trusted_file(const ReadContext& log, const Wanted& wanted) {
-    // A disk that has returned a corrupt batch gets no trust.
-    if (!wanted.can_send_file || !log.view.usable() || log.directory.damage_counts().batches != 0)
-        return nullptr;
-    if (wanted.from < log.view.start() || wanted.from >= mappable_end(log, wanted)) return nullptr;
+    if (!mappable_end_of(log, wanted) || !log.view.usable()) return nullptr;
     SegmentFile* const file =
         log.view.segment(log.view.index_of(wanted.from)).source()->local_file();
     return file != nullptr && file->trusted().has_any(log.directory.runtime().now()) ? file
@@ -105,7 +104,7 @@ std::optional<LogSlice> map_batches(const ReadContext& log,
     const uint64_t fitting = begin + std::min<uint64_t>(wanted.max_bytes, segment.size() - begin);
     const uint64_t limit = std::min(trusted.end_from(begin, log.directory.runtime().now()),
                                     wanted.at_least_one ? std::max(fitting, batch->end) : fitting);
-    const Offset upper = mappable_end(log, wanted);
+    const Offset upper = mappable_end_of(log, wanted).value_or(wanted.from);
     // The batch of the last entry within both limits may end beyond them, but that of the entry before it cannot.
     const size_t entries = entries_below(index, limit, upper);
     if (entries >= 2 && index.entry(entries - 2).position > begin) {

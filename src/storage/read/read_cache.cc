@@ -7,6 +7,7 @@
 
 #include "ottla/sync.h"
 #include "storage/read/cold_read.h"
+#include "storage/read/fetch_route.h"
 #include "storage/read/mapped_read.h"
 
 namespace ottla::storage {
@@ -129,14 +130,13 @@ void ReadCache::advance(const ReadContext& log,
                         const Piece& piece) {
     if (next == wanted.from || next < piece.next) return;
     drop(piece);
-    const bool is_sequential =
-        log.recent_reads
-            .ending_at(piece.start.instance, piece.start.offset, directory_.runtime().now())
-            .has_value();
-    if (!is_sequential || !piece.came_from_disk || next >= wanted.upper || !log.view.is_cold(next))
-        return;
-    // The rest of the budget is for the partitions of fetches that are already running.
-    read_early(log, wanted.continued_at(next), directory_.settings().read_ahead_bytes / 4 * 3);
+    const auto earlier = log.recent_reads.ending_at(piece.start.instance, piece.start.offset,
+                                                    directory_.runtime().now());
+    const UsedPiece used{.is_sequential = earlier.has_value(),
+                         .came_from_disk = piece.came_from_disk,
+                         .has_cold_successor = next < wanted.upper && log.view.is_cold(next)};
+    read_early(log, wanted.continued_at(next),
+               read_ahead_limit(used, directory_.settings().read_ahead_bytes));
 }
 
 void ReadCache::prefetch(const ReadContext& log, const Wanted& wanted) {

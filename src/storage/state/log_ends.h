@@ -2,7 +2,7 @@
 // LogEnds: the offsets between which a log lives, and how far its records have come on their way to
 // the disk.
 //
-//   log start <= start <= durable <= end     synced <= flushed <= end     high watermark <= end
+//   log start <= start <= end     durable <= end     synced <= flushed <= end     high watermark <= end
 //
 //   log start       the first offset that clients may ask for. Up to `start`, records are in the remote store only
 //   start           the first offset that the local segments serve (Log::local_log_start)
@@ -22,6 +22,9 @@
 //   An early copy is written to the pending file, unsynced.      relaxed logs   the end of the process (kill -9). They
 //                                                                               survive a power cut after their commit.
 //
+// The first three are the log's shape (journal/log_shape.h), and move only by a journal entry. The start is above
+// `durable` only from a restart of the log until its commit.
+//
 // Invariant: that order, checked where one of them moves. They only rise; a truncation alone takes
 // them back, never below the start. pure
 #pragma once
@@ -30,6 +33,7 @@
 
 #include "ottla/check.h"
 #include "ottla/types.h"
+#include "storage/journal/log_shape.h"
 
 namespace ottla::storage {
 
@@ -39,9 +43,7 @@ public:
     explicit LogEnds(Offset start = Offset{0}) : LogEnds(start, start, start) {}
     /// Of one that was loaded: whatever it has is in synced files.
     LogEnds(Offset start, Offset end, Offset high_watermark)
-        : log_start_(start),
-          start_(start),
-          end_(end),
+        : shape_(start, start, end, {start, 0}),
           durable_(end),
           flushed_(end),
           synced_(end),
@@ -50,19 +52,27 @@ public:
         check_order();
     }
 
-    [[nodiscard]] Offset log_start() const { return log_start_; }
-    [[nodiscard]] bool has_remote_part() const { return log_start_ < start_; }
-    [[nodiscard]] Offset start() const { return start_; }
-    [[nodiscard]] Offset end() const { return end_; }
+    [[nodiscard]] Offset log_start() const { return shape_.log_start(); }
+    [[nodiscard]] bool has_remote_part() const { return log_start() < start(); }
+    [[nodiscard]] Offset start() const { return shape_.local_start(); }
+    [[nodiscard]] Offset end() const { return shape_.end(); }
+    [[nodiscard]] SegmentPosition tail() const { return shape_.tail(); }
     [[nodiscard]] Offset durable() const { return durable_; }
     [[nodiscard]] Offset flushed() const { return flushed_; }
     [[nodiscard]] Offset synced() const { return synced_; }
     [[nodiscard]] Offset high_watermark() const { return high_watermark_; }
 
-    /// A batch was appended, or the log leaps over offsets that nobody will fill.
-    void extend(Offset end) {
-        CHECK(end >= end_, "an append does not take the log's end back");
-        end_ = end;
+    void apply(const JournalEntry& entry) {
+        const Offset before = end();
+        shape_.apply(entry);
+        if (entry.kind == EntryKind::truncate) {
+            for (Offset* const one :
+                 {&durable_, &flushed_, &synced_, &checkpoint_, &high_watermark_})
+                *one = std::min(*one, end());
+        } else {
+            CHECK(end() >= before, "only a truncation takes the log's end back");
+        }
+        check_order();
     }
     /// False if it was known to be that far.
     bool advance_durable(Offset durable) {
@@ -75,18 +85,8 @@ public:
         flushed_ = flushed;
         check_order();
     }
-    /// Records below it are deleted.
-    void move_start(Offset start) {
-        CHECK(start >= log_start_, "a log's start does not go back");
-        log_start_ = start;
-        move_local_start(std::max(start, start_));
-    }
-    /// Records below it are in the remote store only.
-    void move_local_start(Offset start) {
-        CHECK(start >= start_, "a log's local start does not go back");
-        start_ = start;
-        check_order();
-    }
+    /// Of a log that is loading: the records below `offset` are in the remote store only.
+    void move_local_start(Offset offset) { apply(starts_entry(log_start(), offset)); }
     void note_high_watermark(Offset high_watermark) {
         high_watermark_ = high_watermark;
         check_order();
@@ -102,25 +102,15 @@ public:
         check_order();
     }
 
-    /// Everything from `end` on is gone. The batch that was cut may have begun below the start.
-    void truncate(Offset end) {
-        end_ = std::max(end, start_);
-        for (Offset* const one : {&durable_, &flushed_, &synced_, &checkpoint_, &high_watermark_}) {
-            *one = std::min(*one, end_);
-        }
-        check_order();
-    }
-
 private:
     void check_order() const {
-        CHECK(start_ <= durable_ && durable_ <= end_, "a log starts in what is durable of it");
-        CHECK(synced_ <= flushed_ && flushed_ <= end_, "what is synced was flushed before");
-        CHECK(high_watermark_ <= end_, "a high watermark describes records that the log has");
+        CHECK(log_start() <= start() && start() <= end(), "a log starts before its end");
+        CHECK(durable_ <= end(), "only records that a log has are durable");
+        CHECK(synced_ <= flushed_ && flushed_ <= end(), "what is synced was flushed before");
+        CHECK(high_watermark_ <= end(), "a high watermark describes records that the log has");
     }
 
-    Offset log_start_;
-    Offset start_;
-    Offset end_;
+    LogShape shape_;
     Offset durable_;
     Offset flushed_;
     Offset synced_;

@@ -25,25 +25,9 @@ Journal::Place LogJournal::add_append(const Segment& active, const JournalAppend
     return journal_.add_append(identity_.instance, active.base(), active.size(), append);
 }
 
-JournalGroup& LogJournal::add(EntryKind kind, Offset offset, const Segment& active) {
-    constexpr size_t kMost = kEntryHeaderBytes + 32;
-    declare(kMost);
-    JournalEntry entry;
-    entry.kind = kind;
-    entry.instance = identity_.instance;
-    entry.offset = offset;
-    entry.segment_base = active.base();
-    entry.position = static_cast<uint32_t>(active.size());
-    return journal_.add_entry(entry);
-}
-
-JournalGroup& LogJournal::add_starts(Offset log_start, Offset local_start) {
+JournalGroup& LogJournal::add(JournalEntry entry) {
     declare(kEntryHeaderBytes + 32);
-    JournalEntry entry;
-    entry.kind = log_start < local_start ? EntryKind::local_start : EntryKind::log_start;
     entry.instance = identity_.instance;
-    entry.offset = local_start;
-    entry.log_start = log_start;
     return journal_.add_entry(entry);
 }
 

@@ -32,9 +32,8 @@ public:
     /// Room for a batch, which goes to the end of `active`. The caller fills it before
     /// anybody else runs, then marks the group.
     Journal::Place add_append(const Segment& active, const JournalAppend& append);
-    /// Any other entry, with the place where the active segment ends.
-    JournalGroup& add(EntryKind kind, Offset offset, const Segment& active);
-    JournalGroup& add_starts(Offset log_start, Offset local_start);
+    /// Any other entry without a name.
+    JournalGroup& add(JournalEntry entry);
     /// Of a copy: from here on it is the log, and its folder has this name.
     JournalGroup& add_rename(const std::string& directory_name);
     /// Declares the log where it must. The next `bytes` of entries are in one group then: durable

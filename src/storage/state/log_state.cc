@@ -15,8 +15,8 @@ namespace ottla::storage {
 
 namespace {
 
-/// Enough for the entries of a leap.
-constexpr size_t kBytesOfLeap = 4096;
+/// Enough for the entries of a truncation or a restart.
+constexpr size_t kBytesOfChange = 4096;
 
 bool is_internal_log(const TopicPartition& name) {
     return find_system_topic(name.topic) != nullptr;
@@ -72,6 +72,8 @@ LogContents& LogState::loading() {
 void LogState::finish_loading() {
     CHECK(is_loading(), "a log is loaded once");
     CHECK(!log_.segments.empty(), "a served log has an active segment");
+    const Segment& active = log_.segments.active();
+    log_.ends.apply(end_entry(EntryKind::intent, log_.ends.end(), {active.base(), active.size()}));
     phase_ = Phase::served;
 }
 
@@ -80,7 +82,7 @@ void LogState::create(Offset start) {
     add_segment(start);
     finish_loading();
     effects_.add({.kind = FileEffect::Kind::make_directory,
-                  .group = &add_marked_entry(EntryKind::create, start)});
+                  .group = &commit({.kind = EntryKind::create, .offset = start})});
     space_.claim(kDiskCostOfLog);
 }
 
@@ -120,11 +122,13 @@ void LogState::release_indexes(SegmentSource& segment) const {
 
 JournalGroup& LogState::add_entry(EntryKind kind, Offset offset) {
     CHECK(!is_loading(), "loading writes nothing to the journal");
-    return journal_.add(kind, offset, log_.segments.active());
+    return journal_.add(end_entry(kind, offset, log_.ends.tail()));
 }
 
-JournalGroup& LogState::add_marked_entry(EntryKind kind, Offset offset) {
-    JournalGroup& group = add_entry(kind, offset);
+JournalGroup& LogState::commit(const JournalEntry& entry) {
+    CHECK(!is_loading(), "loading writes nothing to the journal");
+    log_.ends.apply(entry);
+    JournalGroup& group = journal_.add(entry);
     journal_.mark(group, log_.ends.end());
     return group;
 }
@@ -170,8 +174,7 @@ void LogState::roll_to(Offset offset) {
 }
 
 void LogState::journal_roll(Offset offset) {
-    log_.ends.extend(offset);
-    JournalGroup& group = add_marked_entry(EntryKind::roll, offset);
+    JournalGroup& group = commit({.kind = EntryKind::roll, .offset = offset});
     effects_.snapshot_follows(group);
     FileEffect effect;
     effect.kind = FileEffect::Kind::make_segment;
@@ -180,17 +183,21 @@ void LogState::journal_roll(Offset offset) {
     effects_.add(std::move(effect));
 }
 
-void LogState::release_head() {
+void LogState::release_head() { move_starts(log_.ends.log_start(), log_.ends.start()); }
+
+void LogState::move_starts(Offset log_start, Offset local_start) {
     FileEffect effect;
     effect.kind = FileEffect::Kind::remove_head;
     // As the segments are now: a truncation or roll that follows may not be durable when this entry is.
-    effect.offset = log_.segments[log_.segments.index_of(log_.ends.start())]->base();
-    if (!directory_.settings().faults.planted("forget-log-start")) {
-        JournalGroup& group = journal_.add_starts(log_.ends.log_start(), log_.ends.start());
-        journal_.mark(group, log_.ends.end());
-        effect.group = &group;
+    effect.offset = log_.segments[log_.segments.index_of(local_start)]->base();
+    if (log_start > log_.ends.log_start()) log_.epochs.truncate_start(log_start);
+    if (directory_.settings().faults.planted("forget-log-start")) {
+        log_.ends.apply(starts_entry(log_start, local_start));
+    } else {
+        effect.group = &commit(starts_entry(log_start, local_start));
     }
     effects_.add(std::move(effect));
+    listener_.on_start_moved();
 }
 
 void LogState::finish_run(const FlushRun& run) {
@@ -281,6 +288,9 @@ AppendResult LogState::store(const AppendRequest& request,
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 
     const BatchView stored(place.batch);
+    const SegmentPosition at{segment.base(), segment.size()};
+    CHECK(at == log_.ends.tail() || at == SegmentPosition(base, 0),
+          "a replay finds the batch where the log has it");
     TailBatch entry{base,
                     last,
                     place.group,
@@ -296,7 +306,10 @@ AppendResult LogState::store(const AppendRequest& request,
     note_epoch(log_.epochs, stored.leader_epoch(), base, leads);
     apply_batch(log_.producers, stored, segment.indexes(), now);
     effects_.snapshot_follows(*place.group);
-    log_.ends.extend(last + 1);
+    log_.ends.apply({.kind = EntryKind::append,
+                     .segment_base = at.base,
+                     .position = entry.position,
+                     .batch = place.batch});
     journal_.mark(*place.group, log_.ends.end(), stored.size());
     if (directory_.settings().faults.planted("acknowledge-before-durable"))
         advance_durable(log_.ends.end());
@@ -305,25 +318,20 @@ AppendResult LogState::store(const AppendRequest& request,
 
 Status LogState::delete_before(Offset offset) {
     TRY_STATUS(usable());
-    if (offset > log_.ends.durable()) {
+    if (offset <= log_.ends.log_start()) return {};
+    if (offset > std::max(log_.ends.durable(), log_.ends.start())) {
         return fail(ErrorCode::offset_out_of_range,
                     fmt::format("{}: offset {} is above the last synced offset {}", identity_.path,
                                 offset.value(), log_.ends.durable().value()));
     }
-    if (offset <= log_.ends.log_start()) return {};
-    log_.ends.move_start(offset);
-    log_.epochs.truncate_start(offset);
-    release_head();
-    listener_.on_start_moved();
+    move_starts(offset, std::max(offset, log_.ends.start()));
     return {};
 }
 
 void LogState::move_local_start(Offset offset) {
     CHECK(log_.segments[log_.segments.index_of(offset)]->base() == offset,
           "a local start is the base of a segment");
-    log_.ends.move_local_start(offset);
-    release_head();
-    listener_.on_start_moved();
+    move_starts(log_.ends.log_start(), offset);
 }
 
 void LogState::note_high_watermark(Offset high_watermark) {
@@ -336,6 +344,15 @@ void LogState::expire_producers(WallTime now) {
     // Far beyond the default delivery timeouts of clients, so these are the safest to drop.
     constexpr int64_t kIdleMs = 15LL * 60 * 1000;
     log_.producers.drop_idle_before(WallTime{now.value() - kIdleMs});
+}
+
+void LogState::truncate(Truncation truncation) {
+    journal_.declare(kBytesOfChange);
+    log_.producers = std::move(truncation.producers);
+    cut(truncation.place);
+    log_.segments.active().note_largest_time(truncation.largest_time.timestamp,
+                                             truncation.largest_time.offset);
+    log_.producers.note_high_watermark(log_.ends.high_watermark());
 }
 
 void LogState::cut(const BatchPlace& place) {
@@ -351,12 +368,11 @@ void LogState::cut(const BatchPlace& place) {
     effect.removed = log_.segments.cut_behind(*place.segment);
     for (const auto& segment : effect.removed) segment->file().let_go();
     log_.segments.active().note_truncate(boundary, place.position);
-    log_.ends.truncate(boundary);
-    log_.cleaned_end = std::min(log_.cleaned_end, log_.ends.end());
-    directory_.journal().lower_marks(identity_.instance, log_.ends.end());
     log_.epochs.truncate_end(boundary);
-    JournalGroup& group = add_marked_entry(EntryKind::truncate, boundary);
-    effect.group = &group;
+    effect.group =
+        &commit(end_entry(EntryKind::truncate, boundary, {place.segment->base(), place.position}));
+    directory_.journal().lower_marks(identity_.instance, log_.ends.end());
+    log_.cleaned_end = std::min(log_.cleaned_end, log_.ends.end());
     effects_.add(std::move(effect));
     listener_.on_truncated(log_.ends.end());
     // An emptied log goes on in another segment, and this one then lies below its start. The journal
@@ -377,40 +393,35 @@ void LogState::drop_backlog() {
 /// One journal group has the truncation, the end and the start. A crash that kept only the truncation could leave an
 /// ISR member that ends below committed offsets. One that lost the start would bring back open transactions whose
 /// markers this log never gets.
-void LogState::leap_to(Offset offset, const BatchPlace* first) {
-    journal_.declare(kBytesOfLeap);
+void LogState::restart(Offset offset, const BatchPlace* first) {
+    journal_.declare(kBytesOfChange);
     if (first != nullptr) cut(*first);
-    CHECK(log_.ends.start() == log_.ends.end(), "only an empty log leaps");
-    CHECK(offset > log_.ends.end(), "a log leaps forward");
-    log_.producers.clear();
-    snapshots_.state_rebuilt();
-    roll_to(offset);
-    directory_.journal().effect_done(add_entry(EntryKind::log_start, offset));
+    CHECK(log_.ends.start() == log_.ends.end(), "a restart keeps no record");
+    if (offset > log_.ends.end()) {
+        log_.producers.clear();
+        roll_to(offset);
+    }
+    if (offset > log_.ends.log_start()) move_starts(offset, offset);
 }
 
-void LogState::leap_behind_remote(Offset log_start,
-                                  Offset offset,
-                                  LeaderEpochs epochs,
-                                  ProducerState producers) {
-    CHECK(offset > log_.ends.end() && offset >= log_start, "a log leaps forward");
+void LogState::restart_behind_remote(Offset log_start,
+                                     Offset offset,
+                                     LeaderEpochs epochs,
+                                     ProducerState producers) {
+    CHECK(offset > log_.ends.end() && offset >= log_start, "a log restarts behind its end");
+    journal_.declare(kBytesOfChange);
     log_.epochs.replace(std::move(epochs));
-    replace_producers(std::move(producers));
-    journal_.declare(kBytesOfLeap);
+    log_.producers = std::move(producers);
     add_segment(offset);
     journal_roll(offset);
     snapshots_.insert(offset);
-    directory_.journal().effect_done(journal_.add_starts(log_start, offset));
+    move_starts(log_start, offset);
 }
 
 /// An epoch without a record needs no file, because a restarted process does not lead it again.
 void LogState::begin_epoch(LeaderEpoch epoch) {
     if (epoch == kNoLeaderEpoch) return log_.epochs.end_begun();
     log_.epochs.begin(epoch);
-}
-
-void LogState::replace_producers(ProducerState producers) {
-    log_.producers = std::move(producers);
-    snapshots_.state_rebuilt();
 }
 
 Offset LogState::last_stable_offset() const {
@@ -433,7 +444,7 @@ JournalGroup& LogState::begin_swap(Offset end) {
     CHECK(!is_swapping_ && move_role_ == MoveRole::none, "one swap at a time, and none in a move");
     CHECK(end <= log_.ends.synced(), "only synced segments are replaced");
     is_swapping_ = true;
-    return add_marked_entry(EntryKind::replaced, end);
+    return commit({.kind = EntryKind::replaced, .offset = end});
 }
 
 void LogState::replace_segments(const std::vector<std::shared_ptr<Segment>>& old,

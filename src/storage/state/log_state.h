@@ -2,7 +2,8 @@
 // LogState: one log in memory. Every change happens at once: it updates the contents, adds an entry to the journal, and
 // leaves a backlog for the files, which storage/flush works off. Nothing here waits or touches a file.
 //
-// Invariants: the contents change only through this class, except while the log is loading. Each change that a crash must
+// Invariants: the contents change only through this class, except while the log is loading. The starts and the end
+// change only by applying a journal entry, as in a replay, and a change of several entries is in one group. Each change that a crash must
 // not undo has its journal entry before its file effect. Journal memory and disk space that a batch or an effect has
 // reserved are released exactly once.
 #pragma once
@@ -33,6 +34,15 @@ struct BatchPlace {
     std::shared_ptr<Segment> segment;
     uint64_t position = 0;
     Offset base{0};
+};
+
+/// All that a truncation needs from the files. It is read beforehand, so that the log changes in one step.
+struct Truncation {
+    /// The first batch that goes.
+    BatchPlace place;
+    /// These two are of the batches that stay. The timestamp is the largest in the segment of `place`.
+    ProducerState producers;
+    TimeIndex::Entry largest_time;
 };
 
 /// What a start has to find out about a log.
@@ -108,26 +118,23 @@ public:
     void note_high_watermark(Offset high_watermark);
     /// Starts a new segment at `offset`, which becomes the log end.
     void roll_to(Offset offset);
-    /// The log continues at `offset`, without any producers. `first` is its first batch, or null if it is empty.
-    void leap_to(Offset offset, const BatchPlace* first);
-    /// The log continues at `offset` with this state, which is in its files already. Once that is durable, the caller
-    /// moves both starts (log/local_start.h).
-    void leap_behind_remote(Offset log_start,
-                            Offset offset,
-                            LeaderEpochs epochs,
-                            ProducerState producers);
+    /// The log starts and ends at `offset`, without any producers. `first` is its first batch, or null if it is empty.
+    void restart(Offset offset, const BatchPlace* first);
+    /// The local log starts and ends at `offset` with this state, which is in its files already (log/local_start.h).
+    void restart_behind_remote(Offset log_start,
+                               Offset offset,
+                               LeaderEpochs epochs,
+                               ProducerState producers);
     Status delete_before(Offset offset);
     void move_local_start(Offset offset);
     /// Journals both starts, after which the segments below the local one are removed.
     void release_head();
-    /// Removes the batch at `place` and all behind it. The caller rebuilds the producers.
-    void cut(const BatchPlace& place);
+    void truncate(Truncation truncation);
     /// kNoLeaderEpoch: this replica no longer leads.
     void begin_epoch(LeaderEpoch epoch);
-    void replace_producers(ProducerState producers);
     void expire_producers(WallTime now);
     void note_refused(const BatchView& batch);
-    /// An entry that does not move the log's end.
+    /// An entry that does not change the log's shape.
     JournalGroup& add_entry(EntryKind kind, Offset offset);
     /// The newest journal group that has changed this log.
     [[nodiscard]] uint64_t marked_group() const { return journal_.marked_group(); }
@@ -179,7 +186,10 @@ private:
     AppendResult store(const AppendRequest& request, Offset base, WallTime now, Reserved reserved);
     void roll_segment(Offset base);
     void journal_roll(Offset offset);
-    JournalGroup& add_marked_entry(EntryKind kind, Offset offset);
+    /// Applies the entry, and adds it to the journal.
+    JournalGroup& commit(const JournalEntry& entry);
+    void move_starts(Offset log_start, Offset local_start);
+    void cut(const BatchPlace& place);
     void release(const TailBatch& batch);
 
     LogIdentity identity_;

@@ -20,9 +20,9 @@ ProducerBatch producer_batch(const BatchView& batch) {
     return view;
 }
 
-std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
-                                                const BatchView& batch,
-                                                WallTime appended_at) {
+std::optional<AbortedTransaction> apply_batch(ProducerState& producers,
+                                              const BatchView& batch,
+                                              WallTime appended_at) {
     if (!batch.has_producer()) return std::nullopt;
     ProducerBatch header = producer_batch(batch);
     header.appended_at = appended_at;
@@ -40,18 +40,17 @@ std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
     if (!end) return std::nullopt;
     const CompletedTransaction done =
         producers.marker_appended(header, !end->committed, end->coordinator_epoch);
-    if (done.first == kNoOffset) return std::nullopt;
-    return done;
+    if (done.first == kNoOffset || !done.aborted) return std::nullopt;
+    const Offset stable = producers.first_open_transaction().value_or(done.last + 1);
+    return AbortedTransaction{done.producer, done.first, done.last, stable};
 }
 
 void apply_batch(ProducerState& producers,
                  const BatchView& batch,
                  SegmentIndexes& indexes,
                  WallTime appended_at) {
-    const auto done = apply_batch(producers, batch, appended_at);
-    if (!done || !done->aborted) return;
-    const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
-    indexes.add_aborted({done->producer, done->first, done->last, stable});
+    if (const auto aborted = apply_batch(producers, batch, appended_at))
+        indexes.add_aborted(*aborted);
 }
 
 }  // namespace ottla::storage

@@ -12,9 +12,10 @@ namespace ottla::storage {
 
 ProducerBatch producer_batch(const BatchView& batch);
 /// Returns the transaction that a marker has ended, if it had records in this log.
-std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
-                                                const BatchView& batch,
-                                                WallTime appended_at = kNoTimestamp);
+/// Returns the transaction that the batch aborts, if any.
+std::optional<AbortedTransaction> apply_batch(ProducerState& producers,
+                                              const BatchView& batch,
+                                              WallTime appended_at = kNoTimestamp);
 /// The same, and an aborted transaction is added to the `indexes` of the batch's segment.
 void apply_batch(ProducerState& producers,
                  const BatchView& batch,

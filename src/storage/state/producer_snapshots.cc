@@ -16,7 +16,6 @@ std::vector<Offset> ProducerSnapshots::possible(std::vector<Offset> waiting, Off
 }
 
 std::vector<Offset> ProducerSnapshots::truncate(Offset boundary) {
-    state_outdated_ = true;
     planned_ = kNoOffset;
     std::vector<Offset> gone;
     if (faults_.planted("keep-snapshots-over-truncation")) return gone;

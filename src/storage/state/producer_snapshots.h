@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ProducerSnapshots: which snapshot files of producer state one log has, and whether what memory
-// knows about producers may be written down. A start, or a truncation, makes the state anew from the
-// newest one that fits and the batches behind it (producer_recovery.h).
+// ProducerSnapshots: which snapshot files of producer state one log has. A start, or a truncation,
+// makes the state anew from the newest one that fits and the batches behind it (producer_recovery.h).
 //
 // Invariant: offsets rise, and none describes records that a truncation has cut: once the log has
 // grown again nobody could tell. pure
@@ -43,16 +42,13 @@ public:
         if (!has(offset)) offsets_.insert(std::ranges::lower_bound(offsets_, offset), offset);
     }
     void forget(Offset offset) { std::erase(offsets_, offset); }
-    /// Those above `boundary`, the newest first: their files have to go. Until state_rebuilt the
-    /// state in memory describes what was cut.
+    /// Those above `boundary`, the newest first: their files have to go.
     std::vector<Offset> truncate(Offset boundary);
     void clear() {
         offsets_.clear();
         planned_ = kNoOffset;
     }
 
-    [[nodiscard]] bool is_state_outdated() const { return state_outdated_; }
-    void state_rebuilt() { state_outdated_ = false; }
     /// Bytes of the active segment behind the last interim snapshot (interim_snapshots.h).
     [[nodiscard]] uint64_t uncovered_bytes(Offset segment_base, uint64_t segment_size) const {
         return segment_size - (newest() > segment_base ? std::min(covered_, segment_size) : 0);
@@ -70,7 +66,6 @@ private:
     std::vector<Offset> offsets_;
     Offset planned_ = kNoOffset;
     uint64_t covered_ = 0;
-    bool state_outdated_ = false;
     bool last_comes_ = false;
 };
 

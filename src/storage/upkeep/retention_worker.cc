@@ -104,8 +104,6 @@ Task<Status> RetentionWorker::check(uint64_t instance, LogInstance& log) {
     rules.deletes = rules.deletes && !rules.tiering.is_enabled;
     const RetentionDecision decision = decide_retention(rules, seen);
     if (decision.segments == 0) co_return Status();
-    // While a truncation makes the producers anew a roll would keep a snapshot of the old ones.
-    if (decision.roll && log.shape().free() == 0) co_return Status();
     if (decision.roll && log.state().segments().active().size() > 0)
         log.state().roll_to(log.state().ends().end());
     if (decision.log_start > log.state().ends().start()) {

@@ -55,11 +55,6 @@ std::optional<WallTime> first_active_timestamp(Log& log) {
     return first >= WallTime{0} ? first : std::nullopt;
 }
 
-Status roll_for_retention(Log& log) {
-    if (log.instance().shape().free() == 0) return segments_changed(log.instance().state());
-    return log.roll();
-}
-
 Task<Result<SegmentSideFiles>> read_side_files(Log& log, ClosedSegment segment) {
     LogInstance& instance = log.instance();
     const LogState& state = instance.state();

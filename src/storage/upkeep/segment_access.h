@@ -22,9 +22,6 @@ Task<Result<std::vector<SegmentFacts>>> list_segments(Log& log);
 /// Of the first batch in the active segment, if it has one.
 std::optional<WallTime> first_active_timestamp(Log& log);
 
-/// Log::roll, unless a truncation is rebuilding the producers, of which a roll writes a snapshot.
-Status roll_for_retention(Log& log);
-
 struct SegmentSideFiles {
     IndexBytes indexes;
     Buffer producer_snapshot;  ///< at the segment's end

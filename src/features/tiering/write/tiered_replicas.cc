@@ -170,7 +170,7 @@ Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {
     const LocalRetention local = decide_local_retention(state_of(*partition, segments));
     // Records with old timestamps are due as they arrive, and would make a segment after each upload.
     if (local.roll && entry.rolled_in_round != round_) {
-        CO_TRY_STATUS(storage::roll_for_retention(log));
+        CO_TRY_STATUS(log.roll());
         entry.rolled_in_round = round_;
         due_.emplace(key, Instant());
     }
@@ -196,7 +196,7 @@ Status TieredReplicas::lead(replication::Partition& partition,
                             Entry& entry) {
     const remote::RemotePartition name = remote_name(partition);
     const TotalRetention total = decide_total_retention(state_of(partition, segments));
-    if (total.roll) TRY_STATUS(storage::roll_for_retention(partition.log()));
+    if (total.roll) TRY_STATUS(partition.log().roll());
     if (total.log_start > partition.log().log_start()) {
         TRY_STATUS(partition.advance_log_start(total.log_start));
         context_.services.log.write(

@@ -158,21 +158,6 @@ TEST(Restart, ATruncationBehindThePictureLeadsToTheFiles) {
     }
 }
 
-/// The largest timestamp is unknown then. A start that trusted it would skip the segment in lookups by time.
-TEST(Restart, ACatalogueHasNoPictureOfALogInTheMiddleOfATruncation) {
-    StoreBench bench;
-    bench.start();
-    Log& log = bench.create("t");
-    append_durably(bench, log, {"one", "two", "three"});
-    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
-    LogState& state = log.instance().state();
-    EXPECT_TRUE(catalogue_entry(state).whole);
-    const auto place = bench.bench.run(locate(log.instance(), Offset{1}));
-    ASSERT_TRUE(place);
-    state.cut(*place);
-    EXPECT_FALSE(catalogue_entry(state).whole);
-}
-
 TEST(Restart, ADamagedCatalogueLeadsToTheFiles) {
     StoreBench bench(1, forgetful_settings());
     bench.config.segment_bytes = 300;

@@ -318,30 +318,33 @@ TEST(Log, AfterATruncationTheLargestTimeIsThatOfWhatIsLeft) {
     EXPECT_EQ((*found)->offset, Offset{1});
 }
 
-/// Nothing may be made of producers as they were before the cut, nor of times.
-TEST(Log, ATruncationThatCannotReadWhatIsLeftTakesTheDirectoryOffline) {
-    StoreBench bench;
-    bench.start();
-    Log& before = bench.create("t");
-    for (int i = 0; i < 4; ++i) ASSERT_TRUE(bench.append(before, "value"));
-    bench.wait_until_durable(before);
-    bench.clean_stop();
-    bench.start();
-    Log& log = *bench.find("t");
-    bench.bench.disk().faults.cache_miss = 1'000'000;
+/// A truncation first finds its place, and then reads the batches that stay.
+TEST(Log, ATruncationThatCannotReadWhatIsLeftChangesNothingAndTakesTheDirectoryOffline) {
+    size_t offline = 0;
     std::optional<Status> done;
-    const auto cut = [](Log& one, std::optional<Status>& into) -> Task<> {
-        into = co_await one.truncate_to(Offset{3});
-    };
-    bench.ports().runtime.spawn(cut(log, done));
-    while (log.log_end() > Offset{3} && bench.bench.world.step()) continue;
-    ASSERT_FALSE(done) << "what is left is looked at behind the cut";
-    bench.bench.disk().faults.read_error = 1'000'000;
-    bench.bench.disk().faults.only_under = log.path();
-    while (!done && bench.bench.world.step()) continue;
-    ASSERT_TRUE(done);
-    EXPECT_FALSE(*done);
-    EXPECT_TRUE(log.is_offline());
+    for (int events = 0; !done || !*done; ++events) {
+        StoreBench bench;
+        bench.start();
+        Log& before = bench.create("t");
+        for (int i = 0; i < 4; ++i) ASSERT_TRUE(bench.append(before, "value"));
+        bench.clean_stop();
+        bench.start();
+        Log& log = *bench.find("t");
+        bench.bench.disk().faults.cache_miss = 1'000'000;
+        const auto cut = [](Log& one, std::optional<Status>& into) -> Task<> {
+            into = co_await one.truncate_to(Offset{3});
+        };
+        done.reset();
+        bench.ports().runtime.spawn(cut(log, done));
+        for (int i = 0; i < events && !done; ++i) bench.bench.world.step();
+        bench.bench.disk().faults.read_error = 1'000'000;
+        bench.bench.disk().faults.only_under = log.path();
+        while (!done && bench.bench.world.step()) continue;
+        ASSERT_TRUE(done);
+        EXPECT_EQ(log.log_end(), Offset{*done ? 3 : 4});
+        offline += log.is_offline() ? 1 : 0;
+    }
+    EXPECT_GT(offline, 0U);
 }
 
 TEST(Log, DurableEndWaitsForTheSyncOrOnlyForTheWriteWhenRelaxed) {

@@ -64,10 +64,7 @@ struct Rescan final : BatchVisitor {
     ProducerState producers;
     std::vector<AbortedTransaction> aborted;
     void visit(const BatchView& batch, uint64_t) override {
-        const auto done = apply_batch(producers, batch);
-        if (!done || !done->aborted) return;
-        const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
-        aborted.push_back({done->producer, done->first, done->last, stable});
+        if (const auto abort = apply_batch(producers, batch)) aborted.push_back(*abort);
     }
 };
 

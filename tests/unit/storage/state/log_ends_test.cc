@@ -14,9 +14,13 @@ namespace {
 
 using Offsets = std::vector<Offset>;
 
+JournalEntry roll_to(int64_t end) { return {.kind = EntryKind::roll, .offset = Offset{end}}; }
+JournalEntry truncation_to(int64_t end) { return end_entry(EntryKind::truncate, Offset{end}, {}); }
+JournalEntry start_at(int64_t start) { return starts_entry(Offset{start}, Offset{start}); }
+
 TEST(LogEnds, FollowTheRecordsToTheDiskAndATruncationTakesAllOfThemBack) {
     LogEnds ends(Offset{10});
-    ends.extend(Offset{40});
+    ends.apply(roll_to(40));
     EXPECT_TRUE(ends.advance_durable(Offset{30}));
     EXPECT_FALSE(ends.advance_durable(Offset{25})) << "an older group says less";
     ends.note_high_watermark(Offset{30});
@@ -26,7 +30,7 @@ TEST(LogEnds, FollowTheRecordsToTheDiskAndATruncationTakesAllOfThemBack) {
     ends.end_checkpoint();
     EXPECT_EQ(ends.synced(), Offset{28}) << "what came while it synced is for the next one";
 
-    ends.truncate(Offset{20});
+    ends.apply(truncation_to(20));
     for (const Offset end :
          {ends.end(), ends.durable(), ends.flushed(), ends.synced(), ends.high_watermark()}) {
         EXPECT_EQ(end, Offset{20});
@@ -37,38 +41,35 @@ TEST(LogEnds, FollowTheRecordsToTheDiskAndATruncationTakesAllOfThemBack) {
 TEST(LogEnds, ATruncationDuringACheckpointIsNotSyncedByIt) {
     LogEnds ends(Offset{0}, Offset{50}, Offset{50});
     ends.begin_checkpoint();
-    ends.truncate(Offset{20});
-    ends.extend(Offset{60});
+    ends.apply(truncation_to(20));
+    ends.apply(roll_to(60));
     ends.end_checkpoint();
     EXPECT_EQ(ends.synced(), Offset{20});
 }
 
 TEST(LogEnds, ABatchThatBeganBelowTheStartLeavesAnEmptyLogWhereItStarts) {
     LogEnds ends(Offset{0}, Offset{50}, Offset{50});
-    ends.move_start(Offset{45});
-    ends.truncate(Offset{40});
+    ends.apply(start_at(45));
+    ends.apply(truncation_to(40));
     EXPECT_EQ(ends.start(), Offset{45});
     EXPECT_EQ(ends.end(), Offset{45});
 }
 
 TEST(LogEnds, AnyOtherOrderIsAProgrammersErrorAndNotWrittenDown) {
     LogEnds ends(Offset{0}, Offset{50}, Offset{50});
-    EXPECT_DEATH(ends.extend(Offset{49}), "does not take the log's end back");
-    EXPECT_DEATH(ends.advance_durable(Offset{51}), "starts in what is durable");
+    EXPECT_DEATH(ends.apply(roll_to(49)), "takes the log's end back");
+    EXPECT_DEATH(ends.advance_durable(Offset{51}), "are durable");
     EXPECT_DEATH(ends.advance_flushed(Offset{51}), "flushed before");
     EXPECT_DEATH(ends.note_high_watermark(Offset{51}), "records that the log has");
-    EXPECT_DEATH(ends.move_start(Offset{51}), "starts in what is durable");
+    EXPECT_DEATH(ends.apply(start_at(51)), "starts before its end");
 }
 
-TEST(ProducerSnapshots, ATruncationTakesThoseThatSpeakOfWhatItCutAndTheStateWithThem) {
+TEST(ProducerSnapshots, ATruncationTakesThoseThatSpeakOfWhatItCut) {
     ProducerSnapshots snapshots;
     for (const int64_t at : {10, 20, 30, 20}) snapshots.add(Offset{at});
     EXPECT_EQ(snapshots.offsets(), (Offsets{Offset{10}, Offset{20}, Offset{30}}));
     EXPECT_EQ(snapshots.truncate(Offset{15}), (Offsets{Offset{30}, Offset{20}}));
     EXPECT_EQ(snapshots.newest(), Offset{10});
-    EXPECT_TRUE(snapshots.is_state_outdated()) << "it knows batches that are gone";
-    snapshots.state_rebuilt();
-    EXPECT_FALSE(snapshots.is_state_outdated());
 }
 
 TEST(ProducerSnapshots, ACatalogueNamesThoseThatMayBeThereAfterACrash) {
