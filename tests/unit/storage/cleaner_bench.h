@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "records/control.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/log/log_instance.h"
 #include "storage/upkeep/workers.h"
@@ -46,6 +47,13 @@ public:
         const auto done = log.append(request);
         CHECK(done.has_value(), "a record is appended");
         return done->base_offset;
+    }
+    /// Appends the abort marker of the transaction that `options` has written in.
+    void abort(Log& log, const BatchOptions& options) {
+        const Buffer marker = build_end_transaction_batch(
+            {options.producer_id, options.producer_epoch, ports().runtime.wall_time()}, {false, 0});
+        const auto done = log.append({.batch = marker.span(), .leader_epoch = epoch});
+        CHECK(done.has_value(), "a marker is appended");
     }
     void replicate(Log& log) {
         wait_until_durable(log);

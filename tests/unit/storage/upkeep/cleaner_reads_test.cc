@@ -23,15 +23,7 @@ void fill_with_aborted(CleanerBench& bench, Log& log) {
     options.transactional = true;
     bench.put(log, "key 0", "aborted", options);
     bench.fill(log, 12, 4);
-    MarkerOptions marker;
-    marker.producer_id = options.producer_id;
-    marker.producer_epoch = options.producer_epoch;
-    marker.timestamp = bench.ports().runtime.wall_time();
-    const Buffer end = build_end_transaction_batch(marker, {false, 0});
-    AppendRequest request;
-    request.batch = end.span();
-    request.leader_epoch = bench.epoch;
-    ASSERT_TRUE(log.append(request));
+    bench.abort(log, options);
     bench.fill(log, 40, 4);
 }
 

@@ -207,15 +207,7 @@ TEST(LogCleaner, AnOldSnapshotDoesNotReopenATransactionWhoseMarkerWasRemoved) {
     bench.put(log, "aborted", "value", options);
     add_records(10);
     const Offset while_open = log.instance().state().segments()[1]->base();
-    MarkerOptions marker;
-    marker.producer_id = options.producer_id;
-    marker.producer_epoch = options.producer_epoch;
-    marker.timestamp = bench.ports().runtime.wall_time();
-    const Buffer end = build_end_transaction_batch(marker, {false, 0});
-    AppendRequest request;
-    request.batch = end.span();
-    request.leader_epoch = bench.epoch;
-    ASSERT_TRUE(log.append(request));
+    bench.abort(log, options);
     options.base_sequence = 1;
     options.transactional = false;
     bench.put(log, "last of its producer", "value", options);
