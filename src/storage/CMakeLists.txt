@@ -21,6 +21,7 @@ ottla_module(storage
         flush/interim_snapshots.cc flush/log_flush.cc flush/log_folder.cc flush/log_lane.cc flush/segment_swap.cc
     UNIT log/log.cc log/log_erase.cc log/log_indexes.cc log/log_instance.cc log/log_search.cc log/log_truncate.cc
         log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
+    UNIT load/folder_listing.cc load/gap_filler.cc load/load_plan.cc
     UNIT directory/interrupted_moves.cc
     UNIT directory/guard.cc directory/salvage.cc directory/stale_state.cc directory/torn_copy.cc
     UNIT directory/kept_folder.cc

@@ -56,6 +56,7 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     for (FoundLog& log : logs_) {
         const ReplayedLog* const replayed = recovery.find(log.name);
         if (replayed == nullptr) continue;
+        log.absent_segments = replayed->absent_segments;
         log.tiered_start =
             std::max(log.tiered_start.value_or(log.log_start), replayed->tiered_start);
         log.log_start = std::max(log.log_start, replayed->log_start);
@@ -77,7 +78,8 @@ void LogDirectory::note_absent_logs() {
         if (known == nullptr ||
             known->recovery_point <= known->tiered_start.value_or(known->log_start))
             continue;
-        absent_.push_back({.name = name, .topic_id = known->topic_id, .log_dir = path_});
+        FoundLog log{.name = name, .log_dir = path_, .clean = clean_};
+        if (look_up(log, *recovery_)) absent_.push_back(std::move(log));
     }
 }
 

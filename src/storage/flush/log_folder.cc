@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "storage/disk/offset_checkpoint.h"
-#include "storage/flush/segment_swap.h"
 #include "storage/segment/file_names.h"
 #include "storage/state/log_sums.h"
 
@@ -41,46 +40,9 @@ Task<Status> LogFolder::write_snapshot(Offset offset, Buffer bytes) {
     co_return co_await log_.directory().files().put(log_.path_of(name), bytes);
 }
 
-/// They would make the next swap count for nothing, and nobody else knows about them: a log that is cleaned is
-/// listed after an unclean stop, any other before its first cleaning.
-Task<Status> LogFolder::remove_leftovers() {
-    if (!std::exchange(may_have_leftovers_, false)) co_return Status();
-    FileSystem& files = log_.directory().files();
-    CO_TRY(const auto entries, co_await files.list(log_.identity().path));
-    bool found = false;
-    for (const DirectoryEntry& entry : entries) {
-        if (!entry.name.ends_with(kCleanedSuffix)) continue;
-        found = true;
-        CO_TRY_STATUS(co_await remove_file(files, log_.path_of(entry.name)));
-    }
-    if (found) CO_TRY_STATUS(co_await log_.directory().syncs().sync_folder(log_.identity().path));
-    co_return Status();
-}
-
-/// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
-/// absence says nothing, comes first.
 Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> closed) {
-    FileSystem& files = log_.directory().files();
-    bool with_transactions = false;
-    if (!closed.empty()) names_changed();
     for (const auto& segment : closed) {
-        if (segment->indexes().transactions().empty()) continue;
-        with_transactions = true;
-        CO_TRY_STATUS(co_await segment->index_store().save_transactions(log_.directory().syncs()));
-    }
-    if (with_transactions)
-        CO_TRY_STATUS(co_await log_.directory().syncs().sync_folder(log_.identity().path));
-    for (const auto& segment : closed) {
-        CO_TRY_STATUS(co_await segment->write_indexes());
-        // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
-        for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
-            OpenOptions options;
-            options.write = true;
-            const std::string path = log_.path_of(offset_file_name(segment->base(), suffix));
-            CO_TRY(const auto index, co_await files.open(path, options));
-            if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
-        }
-        CO_TRY_STATUS(co_await segment->sync(log_.directory().syncs()));
+        CO_TRY_STATUS(co_await segment->replace_indexes(log_.directory().syncs()));
         // A walk need not choose the index entries that the cleaner did.
         CO_TRY_STATUS(co_await renew_sums(log_, segment));
         log_.release_indexes(*segment);

@@ -41,9 +41,6 @@ public:
 
     /// Writes and syncs the index files of sealed segments that were scanned.
     Task<Status> finish_recovered(std::vector<std::shared_ptr<Segment>> closed);
-    /// A crash may have left files of a compaction, and the folder has not been listed since.
-    void expect_leftovers(bool may_exist) { may_have_leftovers_ = may_exist; }
-    Task<Status> remove_leftovers();
 
     // Checkpoints.
     /// The next checkpoint includes this log.
@@ -69,7 +66,6 @@ private:
     LogState& log_;
     CheckpointQueue& checkpoints_;
     bool is_sync_requested_ = false;
-    bool may_have_leftovers_ = false;
     bool exists_ = true;
     bool names_changed_ = false;
     bool parent_changed_ = false;

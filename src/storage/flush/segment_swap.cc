@@ -148,11 +148,10 @@ Task<Status> swap_segments(DirectorySync& syncs,
     co_return Status();
 }
 
-Task<Result<bool>> finish_swaps(DirectorySync& syncs, std::string directory) {
+Task<Status> finish_swaps(DirectorySync& syncs, std::string directory) {
     FileSystem& files = syncs.files();
     CO_TRY(const auto entries, co_await files.list(directory));
     const Leftovers found = find_leftovers(entries);
-    if (found.cleaned.empty() && found.swaps.empty()) co_return false;
     for (const auto& [base, names] : found.swaps) {
         const std::string log = offset_file_name(base, kLogSuffix) + std::string(kSwapSuffix);
         const bool counts = !found.first_cleaned || base < *found.first_cleaned;
@@ -174,7 +173,7 @@ Task<Result<bool>> finish_swaps(DirectorySync& syncs, std::string directory) {
         CO_TRY_STATUS(co_await remove_file(files, join_path(directory, name)));
     }
     CO_TRY_STATUS(co_await syncs.sync_folder(directory));
-    co_return true;
+    co_return Status();
 }
 
 }  // namespace ottla::storage

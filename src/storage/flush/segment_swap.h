@@ -31,7 +31,7 @@ Task<Status> swap_segments(DirectorySync& syncs,
                            std::string directory,
                            std::vector<std::shared_ptr<Segment>> old,
                            std::shared_ptr<Segment> fresh);
-/// What a crash left of it, at a start. True if anything had to be done.
-Task<Result<bool>> finish_swaps(DirectorySync& syncs, std::string directory);
+/// What a crash left of it, at a start.
+Task<Status> finish_swaps(DirectorySync& syncs, std::string directory);
 
 }  // namespace ottla::storage

@@ -33,8 +33,8 @@ struct FoundLog {
     bool clean = false;
     /// partition.metadata does not say topic_id: it has to.
     bool rewrite_topic_id = false;
-    /// What a catalogue says about it that can be believed, with what a replay put behind it: no file has to
-    /// be looked at. Null if there is none.
+    /// What a catalogue says about it that can be believed, with what a replay put behind it. Null if there
+    /// is none.
     std::shared_ptr<const CatalogueEntry> entry;
     /// ... or of its leader epochs, when the picture is no longer true: those that no truncation since took.
     std::optional<std::vector<EpochStart>> epochs;
@@ -44,6 +44,10 @@ struct FoundLog {
     bool complete = false;
     /// A damaged catalogue knew more of it than any file: every segment is walked.
     bool snapshot_lost = false;
+    /// The bases of segments that the journal names, that have no file, and that the replay could not write again.
+    std::vector<Offset> absent_segments{};
+    /// The partition has no other replica, so nothing can bring missing records back.
+    bool is_sole_copy = false;
 };
 
 }  // namespace ottla::storage

@@ -1,23 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a log comes back: its segments from the files, its end, epochs and producer state from what
-// they hold.
-//
-// After a clean stop the files are taken at their word: index files, and only the bytes behind the
-// last index entry are walked. Otherwise every segment that reaches above the recovery point is
-// walked with checksums, cut behind its last good batch, and its indexes are rebuilt.
+// The load of a log from its files, as load_plan.h has decided it: its segments, and its end, epochs and producer state
+// from what they hold. Of a trusted segment only the bytes behind its last index entry are read, if it is the last one.
+// A scanned one is verified, cut behind its last valid batch if that may be a torn write, and indexed again.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "storage/disk/offset_checkpoint.h"
-#include "storage/flush/segment_swap.h"
+#include "storage/load/gap_filler.h"
 #include "storage/load/log_catalogue.h"
 #include "storage/load/log_load.h"
+#include "storage/load/missing_records.h"
 #include "storage/log/producer_recovery.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
-#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {
@@ -99,108 +95,56 @@ public:
     void visit(const BatchView&, uint64_t) override {}
 };
 
-struct ListedFiles {
-    std::vector<Offset> bases;
-    std::set<Offset> transactions;
-    std::set<Offset> sums;
-    std::vector<Offset> snapshots;
-    std::vector<std::string> leftovers;
-};
-
-ListedFiles sort_files(const std::vector<DirectoryEntry>& entries) {
-    ListedFiles found;
-    for (const DirectoryEntry& entry : entries) {
-        if (entry.is_directory) continue;
-        if (const auto base = parse_offset_file(entry.name, kLogSuffix)) {
-            found.bases.push_back(*base);
-        } else if (const auto of = parse_offset_file(entry.name, kTransactionIndexSuffix)) {
-            found.transactions.insert(*of);
-        } else if (const auto offset = parse_offset_file(entry.name, kSnapshotSuffix)) {
-            found.snapshots.push_back(*offset);
-        } else if (const auto summed = parse_offset_file(entry.name, kSumsSuffix)) {
-            found.sums.insert(*summed);
-        } else if (entry.name.ends_with(".tmp") || entry.name.ends_with(".deleted") ||
-                   entry.name.ends_with(".cleaned")) {
-            found.leftovers.push_back(entry.name);
-        }
-    }
-    std::sort(found.bases.begin(), found.bases.end());
-    for (const Offset base : found.sums) {
-        // Kafka took the segment away and knows nothing about its sums.
-        const bool orphan = !std::ranges::binary_search(found.bases, base);
-        if (orphan) found.leftovers.push_back(offset_file_name(base, kSumsSuffix));
-    }
-    std::sort(found.snapshots.begin(), found.snapshots.end());
-    return found;
-}
-
 }  // namespace
 
 /// Loads the segments of one log in order. Lives in the loading task.
 class SegmentLoader {
 public:
-    SegmentLoader(LoadingLog& log, const FoundLog& found)
-        : log_(log),
-          recovery_point_(found.recovery_point),
-          written_end_(std::max(found.recovery_point, found.end.value_or(kNoOffset))),
-          keep_below_(found.complete ? Offset{INT64_MAX} : found.recovery_point),
-          known_below_(grew(found) ? std::min(found.recovery_point, found.entry->end)
-                                   : found.recovery_point),
-          clean_(found.clean && !grew(found)),
-          walks_all_(found.snapshot_lost),
-          has_epochs_of_file_(!found.epochs),
-          log_start_(found.log_start),
-          verified_epochs_end_(found.epochs ? found.recovery_point : kNoOffset) {
-        if (found.end) known_end_ = std::max(*found.end, found.log_start);
-    }
+    SegmentLoader(LoadingLog& log, const FoundLog& found, const LoadPlan& plan)
+        : log_(log), found_(found), plan_(plan) {}
 
     /// Behind the last record, as far as damage lets one see.
     [[nodiscard]] Offset end() const { return end_; }
 
-    Task<Status> load_all() {
-        CHECK(!log_.segments.empty(), "a log without segment files is not scanned");
-        for (size_t i = 0; i < log_.segments.size(); ++i) {
-            const bool last = i + 1 == log_.segments.size();
-            // With the recovery point at its end its bytes are synced, but perhaps not its indexes,
-            // which may be a mixture with older ones.
-            const bool trusted =
-                clean_ || (!walks_all_ && !last && log_.segments[i + 1]->base() < known_below_);
-            if (trusted) {
-                const Status loaded = co_await log_.segments[i]->load();
-                if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
-                if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(i, loaded.error()));
-                log_.state.release_indexes(*log_.segments[i]);
-                if (has_epochs_of_file_) log_.epochs.loading().doubt_below(limit_of(i));
-            } else {
-                CO_TRY_STATUS(co_await recover(i));
-            }
-            if (last && trusted) CO_TRY_STATUS(co_await find_end());
+    /// `steps` has one for each segment of the log.
+    Task<Status> load_all(std::vector<SegmentStep> steps) {
+        CHECK(!steps.empty() && steps.size() == log_.segments.size(), "every segment has a step");
+        for (size_t i = 0; i < steps.size(); ++i) {
+            const bool is_trusted = steps[i].action == SegmentStep::Action::trust;
+            auto loading = is_trusted ? trust(i, steps[i].file.content) : recover(i);
+            CO_TRY_STATUS(co_await std::move(loading));
             if (damaged_) co_return co_await drop_behind(i);
         }
         co_return Status();
     }
 
 private:
-    /// Of a picture that does not fit the leader epochs are taken; those of what a replay put behind
-    /// it only the batches know.
-    static bool grew(const FoundLog& found) {
-        return found.entry != nullptr && !found.entry->grown.empty();
+    Task<Status> trust(size_t index, ListedSegment::Content content) {
+        const std::shared_ptr<Segment> segment = log_.segments[index];
+        const Status loaded = co_await segment->load();
+        if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
+        if (content == ListedSegment::Content::placeholder)
+            log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
+        if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(index, loaded.error()));
+        log_.state.release_indexes(*segment);
+        if (plan_.has_unchecked_epochs) log_.epochs.loading().doubt_below(limit_of(index));
+        if (index + 1 == log_.segments.size()) co_return co_await find_end();
+        co_return Status();
     }
 
     Task<Status> recover(size_t index) {
         CHECK(!damaged_, "no segment after a torn batch is loaded");
         const LeaderEpochs before = log_.epochs.table();
-        EpochFeeder epochs(log_.epochs.loading(), true, log_start_, verified_epochs_end_);
+        EpochFeeder epochs(log_.epochs.loading(), true, found_.log_start, plan_.verified_epochs_end);
         // What preallocation left behind them: where the next segment goes on, or the log was known to
         // end. A torn end of the last one goes whatever it holds.
         const bool last = index + 1 == log_.segments.size();
-        Offset filled = keep_below_ == recovery_point_ ? Offset{INT64_MAX} : written_end_;
-        if (!last) filled = log_.segments[index + 1]->base();
+        const Offset filled = last ? plan_.reserved_from : log_.segments[index + 1]->base();
         CO_TRY(const SegmentEnd end,
-               co_await log_.segments[index]->recover(&epochs, keep_below_, filled));
+               co_await log_.segments[index]->recover(&epochs, plan_.keep_below, filled));
         log_.epochs.file_outdated();
         std::optional<std::string> hurt;
-        if (end.damage && end.offset < keep_below_) hurt = end.damage->detail;
+        if (end.damage && end.offset < plan_.keep_below) hurt = end.damage->detail;
         if (!end.damage && epochs.went_back) hurt = "the leader epoch decreases";
         if (!end.damage && end.offset > limit_of(index))
             hurt = "its last batch does not belong in this segment";
@@ -216,7 +160,7 @@ private:
         // If the sync of its trim has failed, the file has its size only in the page cache.
         if (!last) log_.segments[index]->file().forget_reservation(/*has_tail=*/true);
         damaged_ = end.damage.has_value();
-        end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
+        end_ = last && plan_.end && !damaged_ ? *plan_.end : end.offset;
         // Its indexes are written when its aborted transactions are known too.
         co_return co_await log_.segments[index]->sync(log_.directory.syncs());
     }
@@ -241,11 +185,9 @@ private:
                                fmt::format("rebuilding the indexes of {}: {}", path, why)});
     }
 
-    /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
-    /// swap (segment_swap.h) remove those that they cannot vouch for, perhaps in an earlier start.
     /// A log that never had a record gets none even in a clean stop (LogLane::finish).
     Task<Status> rebuild_unloadable(size_t index, Error why) {
-        const bool may_be_missing = !clean_ || log_.segments[index]->size() == 0;
+        const bool may_be_missing = !plan_.expects_index_files || log_.segments[index]->size() == 0;
         if (!may_be_missing || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
         co_return co_await rebuild(index, false);
     }
@@ -257,7 +199,7 @@ private:
         const SegmentLimits limits = segment_limits(log_.state.config());
         SegmentIndexes rebuilt(segment->base(), limits.index_bytes);
         ActiveSegment scratch(rebuilt, limits, WallTime{0});
-        EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_, verified_epochs_end_);
+        EpochFeeder epochs(log_.epochs.loading(), in_doubt, found_.log_start, plan_.verified_epochs_end);
         SoundWalk walk = log_.reader.walk(sealed_whole(segment, limit_of(index)));
         uint64_t behind = 0;
         for (;;) {
@@ -281,8 +223,8 @@ private:
         segment->adopt_indexes(scratch, segment->size(), walk.offset(), true);
         segment->indexes().set_lacks_transactions(true);
         log_.epochs.file_outdated();
-        end_ = std::max(walk.last_sound(), last ? recovery_point_ : walk.offset());
-        if (last && known_end_) end_ = *known_end_;
+        end_ = std::max(walk.last_sound(), last ? found_.recovery_point : walk.offset());
+        if (last && plan_.end) end_ = *plan_.end;
         log_.reader.damage().limit(end_);
         co_return Status();
     }
@@ -299,7 +241,7 @@ private:
         const OffsetIndex::Entry entry = segment->indexes().offsets().last();
         CO_TRY(const SegmentEnd end,
                co_await scan_segment(*segment, entry.position, BatchCursor::Crc::check, nothing));
-        end_ = known_end_.value_or(end.offset);
+        end_ = plan_.end.value_or(end.offset);
         const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
         if (!end.damage && fits) co_return Status();
         const size_t last = log_.segments.size() - 1;
@@ -323,23 +265,12 @@ private:
     /// Every record of the segment is below it.
     [[nodiscard]] Offset limit_of(size_t index) const {
         if (index + 1 < log_.segments.size()) return log_.segments[index + 1]->base();
-        return known_end_.value_or(log_.segments[index]->indexes().reach());
+        return plan_.end.value_or(log_.segments[index]->indexes().reach());
     }
 
     LoadingLog& log_;
-    Offset recovery_point_;
-    /// The files of a complete log have all records below it.
-    Offset written_end_;
-    Offset keep_below_;
-    Offset known_below_;
-    bool clean_;
-    bool walks_all_;
-    bool has_epochs_of_file_;
-    Offset log_start_;
-    /// The recovery point is below every truncation that the catalogue's epochs do not reflect.
-    Offset verified_epochs_end_;
-    /// Where the log ends, if somebody else knows it.
-    std::optional<Offset> known_end_;
+    const FoundLog& found_;
+    const LoadPlan& plan_;
     bool damaged_ = false;
     bool began_last_ = false;  ///< of the segment that was walked last: EpochFeeder
     Offset end_{0};
@@ -402,20 +333,18 @@ Task<Status> sort_out_snapshots(LoadingLog& log, std::vector<Offset> found) {
     co_return Status();
 }
 
-/// Everything in it, in order; where its records end.
-Task<Result<Offset>> load_segments(LoadingLog& log,
-                                   std::shared_ptr<const ListedFiles> files,
-                                   FoundLog found) {
+/// Returns where their records end.
+Task<Result<Offset>> load_segments(LoadingLog& log, const FoundLog& found, const LoadPlan& plan) {
     CHECK(log.segments.empty(), "nothing is left of a catalogue entry that did not fit");
-    CHECK(std::ranges::is_sorted(files->bases), "segments are loaded in order");
-    const std::vector<Offset>& bases = files->bases;
-    for (size_t i = 0; i < bases.size(); ++i) {
-        log.state.add_segment(bases[i]);
-        if (files->transactions.contains(bases[i]))
+    std::vector<SegmentStep> kept;
+    for (const SegmentStep& step : plan.segments) {
+        log.state.add_segment(step.file.base);
+        if (step.file.has_transaction_file)
             log.segments.back()->index_store().expect_transaction_file();
-        const bool gone = i + 1 < bases.size() && bases[i + 1] <= found.log_start;
-        if (!gone || found.clean) continue;
-        // Retention took it away and a crash brought its name back; its bytes need not be whole.
+        if (step.action != SegmentStep::Action::remove) {
+            kept.push_back(step);
+            continue;
+        }
         CO_TRY_STATUS(co_await log.segments.back()->remove_files());
         log.segments.take_last();
         log.files.folder().names_changed();
@@ -424,8 +353,8 @@ Task<Result<Offset>> load_segments(LoadingLog& log,
         log.state.add_segment(std::max(found.log_start, Offset{0}));
         co_return log.segments.active().base();
     }
-    SegmentLoader loader(log, found);
-    CO_TRY_STATUS(co_await loader.load_all());
+    SegmentLoader loader(log, found, plan);
+    CO_TRY_STATUS(co_await loader.load_all(std::move(kept)));
     co_return std::max(loader.end(), log.segments.active().base());
 }
 
@@ -440,73 +369,121 @@ void take_remote_epochs(LeaderEpochs& epochs, std::string_view file, Offset loca
     epochs = *std::move(merged);
 }
 
-Task<Status> read_files(LoadingLog& log, FoundLog found) {
-    FileSystem& file_system = log.directory.files();
-    CO_TRY([[maybe_unused]] const bool finished,
-           co_await finish_swaps(log.directory.syncs(), log.state.identity().path));
-    CO_TRY(const auto entries, co_await file_system.list(log.state.identity().path));
-    const auto files = std::make_shared<const ListedFiles>(sort_files(entries));
-    for (const std::string& name : files->leftovers) {
-        CO_TRY_STATUS(co_await remove_file(file_system, log.state.path_of(name)));
-    }
-    bool epochs_lost = false;
+/// What `leader-epoch-checkpoint` had.
+struct EpochFile {
+    std::optional<Buffer> text;
+    bool is_unreadable = false;
+};
+
+/// From the catalogue, whose checksum the file lacks, or else from the file.
+Task<Result<EpochFile>> load_epochs(LoadingLog& log, const FoundLog& found) {
     log.epochs.set_certain(false);
     LeaderEpochs& epochs = log.epochs.loading();
-    const std::string epochs_path = log.state.path_of(kLeaderEpochFile);
-    const auto text = co_await read_file(file_system, epochs_path, kMostEpochs);
+    const std::string path = log.state.path_of(kLeaderEpochFile);
+    const auto text = co_await read_file(log.directory.files(), path, kMostEpochs);
     // No local batch has the epochs of the remote records, so they cannot be rebuilt.
     if (!text && text.error().code == ErrorCode::io_error && found.tiered_start)
         co_return std::unexpected(text.error());
-    if (found.epochs) {
-        epochs.restore(*found.epochs);
+    EpochFile file;
+    if (text) file.text = *text;
+    if (found.epochs || found.entry != nullptr) {
+        epochs.restore(found.epochs ? *found.epochs : found.entry->epochs);
         if (found.tiered_start && text) take_remote_epochs(epochs, text->text(), found.log_start);
     } else if (text && !text->empty()) {
         auto parsed = LeaderEpochs::parse(text->text());
         if (parsed) epochs = *std::move(parsed);
-        epochs_lost = !parsed;
+        file.is_unreadable = !parsed;
     } else if (!text) {
         // A disk that fails to read it is no log without epochs.
-        epochs_lost = text.error().code != ErrorCode::not_found;
+        file.is_unreadable = text.error().code != ErrorCode::not_found;
     }
-    CO_TRY(const Offset log_end, co_await load_segments(log, files, found));
-    log.set_ends(found, log_end);
-    if (epochs_lost) {
+    co_return file;
+}
+
+/// After the segments are loaded.
+Task<Status> complete_epochs(LoadingLog& log, EpochFile file, bool rebuilds) {
+    LeaderEpochs& epochs = log.epochs.loading();
+    if (file.is_unreadable) {
+        const std::string path = log.state.path_of(kLeaderEpochFile);
         log.directory.report(
-            {Damage::Kind::state, epochs_path, 0,
-             fmt::format("{} cannot be read: rebuilt it from the record batches", epochs_path)});
+            {Damage::Kind::state, path, 0,
+             fmt::format("{} cannot be read: rebuilt it from the record batches", path)});
     }
     // A crash may have taken the file: then the segments that were walked know theirs, closed ones do not.
     const LogEnds& ends = log.ends;
     const bool unknown =
         ends.end() > ends.start() && epochs.epoch_at(ends.start()) == kNoLeaderEpoch;
-    // While a catalogue spoke for the log nobody read that file: it may have been wrong for long.
-    const bool unchecked = found.snapshot_lost && found.clean;
-    if (epochs_lost || unchecked || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
+    if (rebuilds || file.is_unreadable || (!file.text && unknown))
+        CO_TRY_STATUS(co_await rebuild_epochs(log));
     epochs.truncate_end(ends.end());
     epochs.truncate_start(ends.log_start());
-    if (!text || epochs.checkpoint() != text->text()) log.epochs.file_outdated();
-    CO_TRY_STATUS(co_await sort_out_snapshots(log, files->snapshots));
-    co_return co_await rebuild_producers(log.files, log.reader);
+    if (!file.text || epochs.checkpoint() != file.text->text()) log.epochs.file_outdated();
+    co_return Status();
+}
+
+/// What the catalogue knows of records that no file has: their age for retention, and their producers.
+Status restore_lost_state(LoadingLog& log, const FoundLog& found, std::span<const Gap> gaps) {
+    for (const Gap& gap : gaps) {
+        if (gap.remedy == Gap::Remedy::move_start) continue;
+        log.segments[log.segments.index_of(gap.offsets.first)]->note_largest_time(
+            gap.max_timestamp, gap.offsets.first);
+    }
+    const CatalogueEntry* const entry = found.entry.get();
+    if (gaps.empty() || entry == nullptr || !entry->producers || entry->end != log.ends.end())
+        return {};
+    log.producers.clear();
+    TRY_STATUS(log.producers.load_image(*entry->producers));
+    log.producers.note_high_watermark(log.ends.high_watermark());
+    return {};
+}
+
+Task<Status> load_from_files(LoadingLog& log,
+                             FoundLog found,
+                             FolderListing listing,
+                             LoadPlan plan) {
+    for (const std::string& name : listing.leftovers)
+        CO_TRY_STATUS(co_await remove_file(log.directory.files(), log.state.path_of(name)));
+    CO_TRY(EpochFile epoch_file, co_await load_epochs(log, found));
+    std::vector<Gap> gaps;
+    if (plan.source == LoadPlan::Source::incomplete_files) {
+        CO_TRY(gaps, co_await fill_gaps(log, found, listing));
+        plan = plan_load(found, listing.segments);
+        log.files.folder().names_changed();
+    }
+    CO_TRY(const Offset log_end, co_await load_segments(log, found, plan));
+    log.set_ends(found, log_end);
+    CO_TRY_STATUS(co_await complete_epochs(log, std::move(epoch_file), plan.rebuilds_epochs));
+    CO_TRY_STATUS(co_await sort_out_snapshots(log, std::move(listing.snapshots)));
+    CO_TRY_STATUS(co_await rebuild_producers(log.files, log.reader));
+    co_return restore_lost_state(log, found, gaps);
+}
+
+Task<Status> load_as_planned(LoadingLog& log, FoundLog found, FolderListing listing) {
+    LoadPlan plan = plan_load(found, listing.segments);
+    if (plan.source == LoadPlan::Source::catalogue) {
+        const Status loaded = co_await load_from_catalogue(log, found);
+        if (loaded || !is_rebuildable(loaded.error())) co_return loaded;
+        forget_all(log);
+    }
+    co_return co_await load_from_files(log, std::move(found), std::move(listing), std::move(plan));
 }
 
 }  // namespace
 
 Task<Status> load_log(LogInstance& instance, FoundLog found, bool has_topic_config) {
     LoadingLog log(instance, has_topic_config);
-    if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
-    if (found.entry != nullptr) {
-        const Status loaded = co_await load_from_catalogue(log, found);
-        log.files.folder().expect_leftovers(!found.clean);
-        const bool cleaned_before =
-            log.state.config().compacts || log.state.cleaned_end() >= Offset{0};
-        if (loaded && cleaned_before) co_return co_await log.files.folder().remove_leftovers();
-        if (loaded || !is_rebuildable(loaded.error())) co_return loaded;
-        forget_all(log);
-        // Their file has no checksum, and the catalogue has.
-        if (!found.epochs) found.epochs = found.entry->epochs;
-    }
-    log.files.folder().expect_leftovers(false);
-    co_return co_await read_files(log, std::move(found));
+    const std::string& path = log.state.identity().path;
+    CO_TRY(FolderListing listing, co_await list_log_folder(log.directory, path));
+    if (found.rewrite_topic_id || (!listing.has_topic_id && !found.topic_id.is_zero()))
+        CO_TRY_STATUS(co_await rewrite_topic_id(log));
+    // Without its topic's config, nobody knows what to put in the place of missing records.
+    listing.has_accept_loss_file = listing.has_accept_loss_file && has_topic_config;
+    const bool has_accepted = listing.has_accept_loss_file;
+    CO_TRY_STATUS(co_await load_as_planned(log, std::move(found), std::move(listing)));
+    if (!has_accepted) co_return Status();
+    // It must not accept a later loss.
+    CO_TRY_STATUS(co_await remove_file(log.directory.files(), log.state.path_of(kAcceptLossFile)));
+    co_return co_await log.directory.syncs().sync_folder(path);
 }
 
 }  // namespace ottla::storage

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a log comes back at a start: from the picture that a catalogue has of it (log_catalogue.cc),
-// without opening a file, or from its files (log_load.cc). Afterwards everything it has is in
-// files, and its ends, epochs and producers are what their batches say.
+// How a log comes back at a start. Its folder is listed and compared with its catalogue entry (load_plan.h). It is
+// then loaded from that entry without opening a file (log_catalogue.cc), or from its files (log_load.cc). Afterwards
+// everything it has is in files, and its ends, epochs and producers are what their batches say.
 #pragma once
 
 #include <memory>

@@ -60,15 +60,17 @@ Task<Result<Resumption>> find_sound(Runtime& runtime,
         const auto length = load_be<int32_t>(head.data() + batch_layout::kLength);
         behind = position + kBatchPrefixBytes + static_cast<uint64_t>(std::max(length, 0));
     }
+    // A damaged length may lead to a later batch by chance: then the one with the next offset lies before that.
+    const std::optional<Offset> successor =
+        found.ends_at ? std::nullopt : offset_behind(head, rules);
+    // The damaged batch has at least one offset, so a batch that claims it has lost its base offset.
+    rules.floor = rules.floor + 1;
     std::optional<Resumption> stated;
     if (behind == end) stated = Resumption{end, rules.limit};
     if (behind >= position + kBatchHeaderBytes && behind < end) {
         CO_TRY(const auto base, co_await sound_base(segment, behind, end, rules));
         if (base) stated = Resumption{behind, *base};
     }
-    // A damaged length may lead to a later batch by chance: then the one with the next offset lies before that.
-    const std::optional<Offset> successor =
-        found.ends_at ? std::nullopt : offset_behind(head, rules);
     if (stated && (!successor || *successor >= stated->offset)) co_return *stated;
     const Resumption last = stated.value_or(Resumption{end, rules.limit});
     for (uint64_t at = position + 1; at + kBatchHeaderBytes <= last.position;) {
@@ -205,7 +207,7 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
                        found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
-    // The range is empty if the next batch has lost its base offset, which no checksum covers.
+    // The range is empty if it lies behind the last offset of its segment.
     if (!log_.is_loading() && may_be_lost(std::max(range.end, range.first + 1)) &&
         !directory_.settings().faults.planted("lost-write-is-corruption")) {
         co_return fail(ErrorCode::kafka_storage_error, range.error().detail);
@@ -213,6 +215,14 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     if (ranges_.size() < kMostNotes) ranges_.push_back(range);
     directory_.report({Damage::Kind::batch, range.path, range.position, range.error().detail});
     co_return range;
+}
+
+void LogDamage::note_missing(const SealedSegment& segment) {
+    CHECK(segment.size() > 0, "a walk gets past a placeholder");
+    const DamagedRange& range = ranges_.emplace_back(
+        segment.source(), segment.log_path(), 0, segment.size(), segment.base(), segment.limit(),
+        "segment files are missing or too short", /*is_missing=*/true);
+    directory_.report({Damage::Kind::batch, range.path, 0, range.error().detail});
 }
 
 void LogDamage::note_unreadable(const SealedSegment& segment, const Error& why) {

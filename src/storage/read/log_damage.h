@@ -47,6 +47,8 @@ struct DamagedRange {
     Offset first{0};
     Offset end{0};
     std::string why;
+    /// The segment is a placeholder (load/missing_records.h).
+    bool is_missing = false;
 
     [[nodiscard]] Error error() const;
 };
@@ -63,6 +65,8 @@ public:
     /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
     /// truncated meanwhile. kafka_storage_error: the range `may_be_lost`.
     Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
+    /// While the log is loaded, in order: `segment` only stands for records whose files are missing.
+    void note_missing(const SealedSegment& segment);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const SealedSegment& segment, const Error& why);
     /// Some records below `end` are not synced yet, so a failed write-back may have lost them, which is no corruption.

@@ -121,11 +121,23 @@ Task<Status> IndexStore::write_transactions() {
     co_return co_await files_.put(log_.path(kTransactionIndexSuffix), bytes);
 }
 
-Task<Status> IndexStore::save_transactions(DirectorySync& syncs) {
-    CO_TRY_STATUS(co_await write_transactions());
-    if (transaction_file_) {
-        CO_TRY_STATUS(co_await syncs.sync_file(log_.path(kTransactionIndexSuffix)));
+/// A load trusts a segment that has an offset index, so that file comes last.
+Task<Status> IndexStore::replace_all(DirectorySync& syncs) {
+    CHECK(indexes_.is_loaded(), "dropped indexes do not overwrite their files");
+    if (indexes_.transactions().empty()) {
+        CO_TRY_STATUS(co_await write_transactions());
+    } else {
+        transaction_file_ = true;
+        CO_TRY_STATUS(co_await syncs.replace_file(log_.path(kTransactionIndexSuffix),
+                                                  indexes_.transactions().bytes()));
     }
+    CO_TRY_STATUS(
+        co_await syncs.replace_file(log_.path(kTimeIndexSuffix), indexes_.times().bytes()));
+    CO_TRY_STATUS(
+        co_await syncs.replace_file(log_.path(kOffsetIndexSuffix), indexes_.offsets().bytes()));
+    on_loaded();
+    is_dirty_ = false;
+    swept_indexes_.reset();
     co_return Status();
 }
 

@@ -36,8 +36,8 @@ public:
     Task<Status> write_all();
     /// Appends the entries that only memory has, if there are that many.
     Task<Status> save_new_entries(size_t at_least);
-    /// Writes and syncs the transaction index alone.
-    Task<Status> save_transactions(DirectorySync& syncs);
+    /// Replaces each file as a whole, durably. The indexes do not change meanwhile.
+    Task<Status> replace_all(DirectorySync& syncs);
 
     [[nodiscard]] bool is_dirty() const { return is_dirty_; }
     [[nodiscard]] bool is_synced() const { return !is_dirty_ && !is_in_doubt_; }

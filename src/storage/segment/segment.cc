@@ -93,6 +93,15 @@ Task<Status> Segment::write_indexes() {
     co_return Status();
 }
 
+Task<Status> Segment::replace_indexes(DirectorySync& syncs) {
+    CO_TRY_STATUS(co_await trim());
+    CO_TRY_STATUS(co_await file_.sync(syncs));
+    active_.index_largest_time();
+    CO_TRY_STATUS(co_await index_store_.replace_all(syncs));
+    indexes().set_finished(true);
+    co_return Status();
+}
+
 Task<Status> Segment::sync(DirectorySync& syncs) {
     CO_TRY_STATUS(co_await file_.sync(syncs));
     co_return co_await index_store_.sync(syncs);

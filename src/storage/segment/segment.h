@@ -61,6 +61,8 @@ public:
     Task<Status> trim();
     /// Trims the file and finishes the indexes.
     Task<Status> write_indexes();
+    /// The same durably, for a sealed segment that a load has scanned. No failure leaves a part of an index file.
+    Task<Status> replace_indexes(DirectorySync& syncs);
     [[nodiscard]] bool is_dirty() const { return file_.is_dirty() || index_store_.is_dirty(); }
     /// All its files. The caller syncs the directory.
     Task<Status> sync(DirectorySync& syncs);

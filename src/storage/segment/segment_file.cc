@@ -128,7 +128,7 @@ Task<Status> SegmentFile::truncate(uint64_t size, bool was_served) {
     file_.note_dirty();
     // An earlier process has trimmed it, but its sync may have failed: the same size again would not be written.
     const bool looks_trimmed = has_tail_ && reserved_ == 0 && target->opened_size() == size;
-    if (looks_trimmed) CO_TRY_STATUS(co_await resize_anew(*target, size));
+    if (looks_trimmed) CO_TRY_STATUS(co_await target->truncate(size + 1));
     auto truncating = was_served ? target->truncate_mapped(size) : target->truncate(size);
     const auto done = co_await truncating;
     file_.note_dirty();

@@ -126,7 +126,6 @@ Task<Status> Cleaning::give_way(size_t bytes) {
 
 Task<Status> Cleaning::clean() {
     const Instant began = directory_.runtime().now();
-    CO_TRY_STATUS(co_await log_.files().folder().remove_leftovers());
     CO_TRY_STATUS(co_await read_keys());
     co_await lease_.trim();
     if (end_ <= plan_.first_dirty) {

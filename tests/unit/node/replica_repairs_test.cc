@@ -194,8 +194,8 @@ TEST_F(DamagedReplica, ALogThatLacksSpaceForItsIndexesIsOpenedWhenThereIsSome) {
         }
     }
     disk(1).plan({.of_file = false,
-                  .name_kind = FileSystemOp::Kind::put,
-                  .path = "/data/t-0/00000000000000000000.index",
+                  .name_kind = FileSystemOp::Kind::open,
+                  .path = "/data/t-0/00000000000000000000.index.tmp",
                   .error = ErrorCode::no_space});
     boot(1);
     expect_repaired();

@@ -23,3 +23,4 @@ ottla_tests(directory/kept_folder_test.cc journal/shared_commit_test.cc journal/
 ottla_tests(journal/commit_planner_test.cc)
 ottla_tests(journal/journal_eraser_test.cc journal/journal_sizes_test.cc)
 ottla_tests(journal/log_shape_test.cc directory/journaled_log_test.cc log/reshape_test.cc read/fetch_route_test.cc)
+ottla_tests(load/load_plan_test.cc load/missing_records_test.cc)

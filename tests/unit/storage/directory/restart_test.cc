@@ -31,10 +31,8 @@ void fail_next(StoreBench& bench, FileSystemOp::Kind kind, std::string path) {
 }
 
 /// Nobody has met that failure yet.
-bool still_fails(StoreBench& bench, FileSystemOp::Kind kind, const std::string& path) {
+bool still_fails(StoreBench& bench, const std::string& path) {
     FileSystem& files = bench.ports().files;
-    if (kind == FileSystemOp::Kind::list) return !bench.bench.run(files.list(path));
-    if (kind == FileSystemOp::Kind::status) return !bench.bench.run(files.status(path));
     return !bench.bench.run(files.open(path, OpenOptions{}));
 }
 
@@ -76,7 +74,7 @@ void remove_pictures(StoreBench& bench) {
     bench.bench.disk().put(kRecovered, writer.finish().text());
 }
 
-TEST(Restart, ALogThatTheJournalDoesNotSpeakOfIsNotLookedAt) {
+TEST(Restart, NoFileIsOpenedOfALogThatTheJournalDoesNotSpeakOf) {
     StoreBench bench(1, forgetful_settings());
     bench.start();
     Log& log = bench.create("t");
@@ -84,14 +82,12 @@ TEST(Restart, ALogThatTheJournalDoesNotSpeakOfIsNotLookedAt) {
     append_durably(bench, log, wanted);
     forget(bench);
     bench.kill();
-    constexpr std::array kKinds = {FileSystemOp::Kind::open, FileSystemOp::Kind::list};
-    for (const auto kind : kKinds) fail_next(bench, kind, "/t-0");
+    fail_next(bench, FileSystemOp::Kind::open, "/t-0");
     bench.start();
     ASSERT_NE(bench.find("t"), nullptr);
     EXPECT_EQ(bench.find("t")->log_end(), Offset{3});
     const std::string file = kDirectory + "/t-0/00000000000000000000.log";
-    EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::open, file));
-    EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::list, kDirectory + "/t-0"));
+    EXPECT_TRUE(still_fails(bench, file));
     EXPECT_EQ(bench.values(*bench.find("t")), wanted);
     append_durably(bench, *bench.find("t"), {"four"});
     bench.kill();
@@ -108,13 +104,15 @@ TEST(Restart, TheRecoveredCatalogueServesUntilAShardHasWritten) {
     append_durably(bench, log, {"three"});
     ASSERT_TRUE(log.roll());
     append_durably(bench, log, {"four"});
+    const std::string epochs = kDirectory + "/t-0/leader-epoch-checkpoint";
     // The first start replays; the others find no journal that describes the log.
     for (int i = 0; i < 3; ++i) {
         bench.kill();
-        if (i > 0) fail_next(bench, FileSystemOp::Kind::list, "/t-0");
+        // Only a load from the files reads it.
+        if (i > 0) fail_next(bench, FileSystemOp::Kind::open, epochs);
         bench.start();
         if (i > 0) {
-            EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::list, kDirectory + "/t-0"));
+            EXPECT_TRUE(still_fails(bench, epochs));
         }
         EXPECT_EQ(bench.values(*bench.find("t")), (Values{"one", "two", "three", "four"})) << i;
     }
@@ -245,7 +243,7 @@ TEST(Restart, WhatIsVouchedForOfAnIndexComesBackWithItsTail) {
               before);
 }
 
-TEST(Restart, AfterACleanStopNoLogIsLookedAt) {
+TEST(Restart, AfterACleanStopNoFileOfALogIsOpened) {
     StoreBench bench;
     bench.start();
     Log& log = bench.create("t");
@@ -258,11 +256,9 @@ TEST(Restart, AfterACleanStopNoLogIsLookedAt) {
         bench.clean_stop();
         ASSERT_TRUE(bench.bench.disk().contents(kDirectory + "/.ottla-catalogue-0"));
         fail_next(bench, FileSystemOp::Kind::open, "/t-0");
-        fail_next(bench, FileSystemOp::Kind::list, "/t-0");
         bench.start();
         EXPECT_FALSE(bench.bench.disk().contents(kDirectory + "/.ottla-catalogue-0"));
-        EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::list, kDirectory + "/t-0"));
-        EXPECT_TRUE(still_fails(bench, FileSystemOp::Kind::open, kDirectory + "/t-0/any"));
+        EXPECT_TRUE(still_fails(bench, kDirectory + "/t-0/any"));
         EXPECT_EQ(bench.values(*bench.find("t")), wanted) << i;
         wanted.push_back(fmt::format("life {}", i));
         append_durably(bench, *bench.find("t"), {wanted.back()});
