@@ -6,6 +6,7 @@
 
 #include "replication/empty_batches.h"
 #include "replication/partition.h"
+#include "storage/load/missing_records.h"
 
 namespace ottla::replication {
 
@@ -171,6 +172,9 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         if (ask.from < log_.log_start() || ask.from > log_.log_end()) {
             return {.error = ErrorCode::offset_out_of_range};
         }
+        // A follower could not get past them, and must not drop its own copy for this one (leader_check.h).
+        const auto missing = is_follower ? storage::missing_records(log_) : std::nullopt;
+        if (missing && ask.from < missing->end) return {.error = ErrorCode::kafka_storage_error};
         if (is_follower && ask.from < log_.local_log_start())
             return {.error = ErrorCode::offset_moved_to_tiered_storage,
                     .high_watermark = high_watermark(),

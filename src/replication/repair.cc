@@ -25,25 +25,37 @@ Repair::Step Repair::next(const metadata::Partition& partition,
                           Instant now) const {
     const auto peers = std::ssize(partition.isr) - std::ranges::count(partition.isr, self);
     const bool has_leader = partition.leader != kNoBroker;
-    const bool can_copy = has_leader && peers >= std::max(min_in_sync, 2);
+    using Verdict = LeaderCheck::Verdict;
+    const bool can_copy = has_leader && (leader_ ? leader_ == Verdict::complete
+                                                 : peers >= std::max(min_in_sync, 2));
+    const bool can_refill = has_leader && (leader_ == Verdict::complete || leader_ == Verdict::reading);
     const bool gives_way = full_since_ && has_leader && peers > 0 && peers + slow_peers_ >= min_in_sync;
     if (partition.directory_of(self) != metadata::kLostDirectory) {
-        if ((!damage_ && !full_since_) || partition.replicas.size() == 1) return Step::done;
+        if ((!is_damaged() && !full_since_) || partition.replicas.size() == 1) return Step::done;
         const bool leads = partition.leader == self;
         const bool has_successor = leads && (peers > 0 || !partition.eligible.empty());
-        const bool repairs = damage_ && (can_copy || has_successor);
+        const bool repairs = is_damaged() && (can_copy || can_refill || has_successor);
         const bool stays_full =
             gives_way && now - *full_since_ >= (leads ? kLeaderPatience : kFollowerPatience);
-        const bool is_urgent = damage_ && has_successor && damaged_returns_ <= kQuickReturns;
+        const bool is_urgent =
+            is_damaged() && (has_successor || can_refill) && damaged_returns_ <= kQuickReturns;
         const bool is_due = (repairs || stays_full) && now >= not_before_;
         return is_urgent || is_due ? Step::go_offline : Step::wait;
     }
     if (gives_way) return Step::wait;
     if (is_returning_) return Step::go_online;
     const bool counts = partition.in_isr(self) || std::ranges::count(partition.eligible, self) > 0;
-    if (damage_ && can_copy && !counts) return Step::truncate;
+    if (is_damaged() && can_copy && !counts) return Step::truncate;
+    if (can_copy && leader_ && !partition.in_isr(self)) return Step::withdraw;
+    if (can_refill || (has_leader && leader_ == Verdict::unknown)) return Step::wait;
     // Without a leader it cannot catch up, and an unclean election may need it.
     return lacks_records_ && (has_leader || counts) ? Step::wait : Step::go_online;
+}
+
+void Repair::set_missing(std::optional<Offset> first, LeaderCheck::Verdict leader) {
+    leader_ = first ? std::optional(leader) : std::nullopt;
+    // The load has reported the missing records as corruption too.
+    if (first && damage_ == first) damage_.reset();
 }
 
 void Repair::truncated(Offset end) {

@@ -2,6 +2,7 @@
 // Repair: the steps by which one damaged replica is copied again from its leader (docs/adr/0090).
 //
 //   go_offline   the metadata assigns it to the lost directory: it leaves the ISR and cannot be elected
+//   withdraw     a replica with missing records also leaves the eligible leader replicas
 //   truncate     it drops its log from the damage on; ordinary replication brings the records back
 //   go_online    the metadata names its real directory again, and it joins the ISR like any follower
 //
@@ -12,6 +13,8 @@
 // (and min.insync.replicas) are in sync; one of them may have damage that nobody has found yet. After a truncation it
 // stays offline until it has caught up, so no leader takes it into the ISR for what it had before. A leader with too few
 // peers for that only gives up its leadership, also to an eligible replica, which may be unable to copy past the damage.
+// A replica whose segment files are missing does not count its peers, which may have lost the same files. It asks its
+// leader instead (leader_check.h), and is truncated only if the leader has everything that it must copy.
 // The shell is features/followers/replica_repairs.h.
 // pure
 #pragma once
@@ -19,12 +22,13 @@
 #include <optional>
 
 #include "metadata/image.h"
+#include "replication/leader_check.h"
 
 namespace ottla::replication {
 
 class Repair {
 public:
-    enum class Step : uint8_t { wait, go_offline, truncate, go_online, done };
+    enum class Step : uint8_t { wait, go_offline, withdraw, truncate, go_online, done };
 
     /// Records from `offset` on cannot be trusted.
     void damaged(Offset offset) { damage_ = std::min(offset, damage_.value_or(offset)); }
@@ -36,7 +40,11 @@ public:
     }
     /// Told before each `next`: the other replicas that are outside the ISR for a slow disk, and return when needed.
     void set_slow_peers(int64_t count) { slow_peers_ = count; }
+    /// Told before each `next`: the first offset whose segment file is missing, if any, and what the leader has.
+    void set_missing(std::optional<Offset> first, LeaderCheck::Verdict leader);
+    /// Corruption, apart from missing segments.
     [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
+    [[nodiscard]] bool is_damaged() const { return damage_ || leader_; }
 
     [[nodiscard]] Step next(const metadata::Partition& partition,
                             BrokerId self,
@@ -52,12 +60,14 @@ public:
     /// damaged one is elected meanwhile.
     void going_online(Instant again) {
         is_returning_ = true;
-        if (damage_ || full_since_) not_before_ = again;
-        damaged_returns_ = damage_ ? damaged_returns_ + 1 : 0;
+        if (is_damaged() || full_since_) not_before_ = again;
+        damaged_returns_ = is_damaged() ? damaged_returns_ + 1 : 0;
     }
 
 private:
     std::optional<Offset> damage_;
+    /// Set while segments are missing.
+    std::optional<LeaderCheck::Verdict> leader_;
     bool lacks_records_ = false;
     std::optional<Instant> full_since_;
     /// At first too: this process does not know what an earlier one has asked the controller for.

@@ -158,8 +158,9 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
     if (is_early) partition = nullptr;
     if (partition != nullptr && partition->may_fetch()) {
         const Duration pause = std::min<Duration>(replicas_.pause_of(*partition), 1s);
-        if (pause == Duration{}) return session_.wants(key, partition->position());
-        return rest_until(key, runtime_.now() + pause);
+        if (pause > Duration{}) return rest_until(key, runtime_.now() + pause);
+        if (!waits_for_repair(key, *partition)) session_.wants(key, partition->position());
+        return;
     }
     session_.rests(key);
     if (partition == nullptr || partition->log().is_offline()) return;
@@ -174,7 +175,7 @@ Task<> ReplicaFetcher::run() {
         take_news();
         const Instant now = runtime_.now();
         const bool waits_for_sync = !pending_.empty() && now < patience_;
-        if (!session_.wants_any() || waits_for_sync) {
+        if ((!session_.wants_any() && checks_.empty()) || waits_for_sync) {
             const Instant latest = waits_for_sync ? patience_ : kNever;
             co_await wait_for_news(std::min(next_end_of_rest(), latest));
             continue;
@@ -187,7 +188,9 @@ Task<> ReplicaFetcher::run() {
         // Others may have come to this leader while it was called: they go along.
         Status done;
         if (connections_.active() != nullptr) {
-            done = co_await fetch_once();
+            if (!checks_.empty()) done = co_await check_leader();
+            if (done && session_.wants_any() && connections_.active() != nullptr)
+                done = co_await fetch_once();
         } else {
             done = co_await connect();
         }
@@ -302,7 +305,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     const FetcherSettings& settings = replicas_.fetcher_settings();
     const Instant now = runtime_.now();
     Duration wait{};
-    if (pending_.empty() && !session_.is_repeating()) wait = settings.max_wait;
+    if (pending_.empty() && !session_.is_repeating() && checks_.empty()) wait = settings.max_wait;
     if (connections_.expects_spare() || !slow_.empty()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);

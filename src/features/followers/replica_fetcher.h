@@ -31,6 +31,7 @@
 #include "storage/segment/leader_epochs.h"
 
 namespace ottla::replication {
+class LeaderCheck;
 class Partition;
 }
 
@@ -137,6 +138,15 @@ private:
                                                               int64_t timestamp);
     Task<Status> fetch_from_start(std::vector<Anew> ones);
 
+    // leader_checks.cc
+    /// False if the partition fetches as usual.
+    bool waits_for_repair(const PartitionKey& key, replication::Partition& partition);
+    /// One step of the checks in `checks_`.
+    Task<Status> check_leader();
+    /// Null if the partition needs none any more, or follows in another epoch.
+    replication::LeaderCheck* check_of(const PartitionKey& key, LeaderEpoch epoch);
+    void take_check(const PartitionKey& key, replication::LeaderCheck& check, const Data& data);
+
     Runtime& runtime_;
     const NodeFacts& node_;
     Logger& log_;
@@ -155,6 +165,8 @@ private:
     std::set<PartitionKey> slow_;
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;
+    /// These lack segments, and their LeaderCheck is not over.
+    std::set<PartitionKey> checks_;
     /// The response that is being taken makes these logs restart.
     std::vector<Anew> restarts_;
     ReplicaSession session_;

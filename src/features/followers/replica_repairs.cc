@@ -7,10 +7,13 @@
 #include "config/node_facts.h"
 #include "features/followers/directory_assignment.h"
 #include "metadata/directory_ids.h"
+#include "metadata/extensions.h"
+#include "metadata/undelete.h"
 #include "ottla/log.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
+#include "storage/load/missing_records.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -42,6 +45,13 @@ Task<Result<Offset>> truncation_point(replication::Partition& partition, Offset 
     BatchCursor cursor(bytes.span());
     const bool stays = cursor.next() == BatchStep::batch && cursor.batch().base_offset() < start;
     co_return stays ? cursor.batch().offset_end() : start;
+}
+
+/// Where a replica with missing segments begins to copy. A compacted log goes as a whole, as above.
+Offset refill_point(replication::Partition& partition, const storage::MissingRecords& missing) {
+    const storage::Log& log = partition.log();
+    return log.config().compacts ? log.local_log_start()
+                                 : std::max(missing.first, log.local_log_start());
 }
 
 }  // namespace
@@ -83,12 +93,22 @@ void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
 
 void ReplicaRepairs::look_at(replication::Partition& partition) {
     const bool is_full = full_directories_.contains(partition.log().log_dir());
-    if (is_full && partition.leadership().replicas.size() > 1) (void)entry_of(partition.log_name());
+    const bool has_trouble = is_full || storage::missing_records(partition.log());
+    if (has_trouble && partition.leadership().replicas.size() > 1)
+        (void)entry_of(partition.log_name());
+}
+
+replication::LeaderCheck* ReplicaRepairs::leader_check(replication::Partition& partition) {
+    const auto missing = storage::missing_records(partition.log());
+    if (!missing || !partition.is_following()) return nullptr;
+    replication::LeaderCheck& check = entry_of(partition.log_name()).check;
+    check.begin(partition.leadership().epoch, refill_point(partition, *missing));
+    return &check;
 }
 
 bool ReplicaRepairs::is_giving_way(replication::Partition& partition) const {
     const auto entry = entries_.find(partition.log_name());
-    if (entry == entries_.end() || !entry->second.repair.damage()) return false;
+    if (entry == entries_.end() || !entry->second.repair.is_damaged()) return false;
     const metadata::TopicPtr topic = metadata_.image().topic(partition.topic_id());
     if (topic == nullptr) return false;
     const metadata::Partition* const state = topic->partition(partition.log_name().partition);
@@ -141,9 +161,14 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
         return one != self && !state->in_isr(one) && metadata_.image().is_alive(one) &&
                slow.has_replica(*state, one);
     }));
+    const auto missing = storage::missing_records(partition->log());
+    const replication::LeaderCheck* const check = leader_check(*partition);
+    entry.repair.set_missing(missing.transform([](const auto& one) { return one.first; }),
+                             check ? check->verdict() : replication::LeaderCheck::Verdict::unknown);
     switch (entry.repair.next(*state, self, min_in_sync, runtime_.now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
+        case Step::withdraw: co_await withdraw(key); break;
         case Step::truncate: co_await truncate(key, entry); break;
         case Step::go_online: co_await go_online(*partition, entry); break;
         case Step::done: co_return false;
@@ -193,13 +218,14 @@ Task<> ReplicaRepairs::report_gathered() {
 
 Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entry) {
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
-    if (!entry.repair.damage()) {
+    if (!entry.repair.is_damaged()) {
         entry.repair.going_offline();
         if (leaving_.size() < kMostGathered) leaving_.push_back(key);
         co_return;
     }
     const std::string path = partition.log().path();
-    if (*entry.repair.damage() + 1 < partition.log().local_log_start()) {
+    const std::optional<Offset> damage = entry.repair.damage();
+    if (damage && *damage + 1 < partition.log().local_log_start()) {
         const auto segment = co_await files_.status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
     }
@@ -207,13 +233,39 @@ Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entr
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
     log_.write(LogLevel::warning,
-               fmt::format("repair: {} is corrupt and was removed from the ISR", path));
+               fmt::format("repair: {} {} and was removed from the ISR", path,
+                           damage ? "is corrupt" : "lacks records"));
+}
+
+/// Other controllers would store the reserved id. With them the replica waits until enough others are in sync.
+Task<> ReplicaRepairs::withdraw(PartitionKey key) {
+    const metadata::MetadataImage& image = metadata_.image();
+    if (metadata::first_node_below(image, metadata::kUnverifiedCopiesLevel) != kNoBroker) co_return;
+    std::vector<PartitionKey> keys{key};
+    (void)co_await assign_reserved_directory(controller_, image.broker(node_.id),
+                                             metadata::kAbsentDirectory, std::move(keys));
+}
+
+/// Only a new log can begin with a batch that reaches below the log start.
+Task<> ReplicaRepairs::recreate(replication::Partition& partition, Entry& entry) {
+    const LeaderEpoch epoch = partition.leadership().epoch;
+    // A second request could delete the new log.
+    if (std::exchange(entry.recreated_in, epoch) == epoch) co_return;
+    entry.repair.truncated(kNoOffset);
+    log_.write(LogLevel::info, fmt::format("repair: replicating {} again from its start",
+                                           partition.log().path()));
+    const PartitionKey key{partition.topic_id(), partition.log_name().partition};
+    (void)co_await controller_.recreate_log(key, epoch, /*keeps_old=*/false);
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
-    const Offset damage = *entry.repair.damage();
-    const Result<Offset> end = co_await truncation_point(*partitions_.find(key), damage);
     replication::Partition* partition = partitions_.find(key);
+    const auto missing = storage::missing_records(partition->log());
+    const Offset damage = missing ? refill_point(*partition, *missing) : *entry.repair.damage();
+    if (missing && damage == partition->log().local_log_start())
+        co_return co_await recreate(*partition, entry);
+    const Result<Offset> end = co_await truncation_point(*partition, damage);
+    partition = partitions_.find(key);
     if (partition == nullptr || !partition->is_following()) co_return;
     const Offset end_before = partition->log().log_end();
     Status cut = end ? Status() : std::unexpected(end.error());
@@ -236,7 +288,7 @@ Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
 Task<> ReplicaRepairs::go_online(replication::Partition& partition, Entry& entry) {
     // A full replica that was needed holds up writers until it goes again: only long enough not to go with others.
     const Duration spread = std::chrono::milliseconds(1000 + runtime_.random() % 2000);
-    const bool is_damaged = entry.repair.damage().has_value();
+    const bool is_damaged = entry.repair.is_damaged();
     entry.repair.going_online(is_damaged ? next_attempt() : runtime_.now() + spread);
     const storage::Log& log = partition.log();
     AssignedLog home{{log.topic_id(), log.name().partition}, log.log_dir()};
@@ -245,10 +297,18 @@ Task<> ReplicaRepairs::go_online(replication::Partition& partition, Entry& entry
         co_return;
     }
     const std::string path = log.path();
+    const auto missing = storage::missing_records(partition.log());
     std::vector<AssignedLog> logs{std::move(home)};
     const Status assigned = co_await controller_.assign_directories(std::move(logs));
     if (!assigned) co_return;
-    if (entry.repair.damage()) {
+    if (missing) {
+        log_.write(LogLevel::warning,
+                   fmt::format("repair: {0} still lacks records in [{1}, {2}); it will be "
+                               "replicated again when a replica that has them leads. If none has, "
+                               "create the file {0}/{3} on one broker and restart it",
+                               path, missing->first.value(), missing->end.value(),
+                               storage::kAcceptLossFile));
+    } else if (entry.repair.damage()) {
         log_.write(LogLevel::warning,
                    fmt::format("repair: {} remains corrupt; it will be replicated again when at "
                                "least two other replicas, and at least min.insync.replicas, are in "

@@ -35,6 +35,8 @@ public:
     /// It is damaged and about to go offline. It takes no records meanwhile: what it knows of producers may lack the
     /// damaged batches, so that it would refuse their next ones for good, or store a retry twice.
     [[nodiscard]] bool is_giving_way(replication::Partition& partition) const;
+    /// Null unless segments of this follower are missing. Valid until the caller suspends.
+    [[nodiscard]] replication::LeaderCheck* leader_check(replication::Partition& partition);
     void caught_up(const TopicPartition& name);
     Task<> close();
 
@@ -44,6 +46,9 @@ private:
         /// The first damaged segment.
         std::string path;
         bool is_unusable = false;
+        replication::LeaderCheck check;
+        /// The leader epoch in which a new log was requested.
+        LeaderEpoch recreated_in = kNoLeaderEpoch;
     };
     Entry& entry_of(const TopicPartition& name);
     Task<> run();
@@ -54,7 +59,9 @@ private:
     /// Those without damage, of which a full disk has many, in one request each way.
     Task<> report_gathered();
     Task<> go_offline(replication::Partition& partition, Entry& entry);
+    Task<> withdraw(PartitionKey key);
     Task<> truncate(PartitionKey key, Entry& entry);
+    Task<> recreate(replication::Partition& partition, Entry& entry);
     Task<> go_online(replication::Partition& partition, Entry& entry);
     [[nodiscard]] Instant next_attempt() const;
 

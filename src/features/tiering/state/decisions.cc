@@ -92,7 +92,7 @@ LocalRetention decide_local_retention(const ReplicaState& replica) {
     const Offset uploaded = replaceable_end(replica);
     LocalRetention decision{replica.local_start};
     for (const SegmentFacts& segment : segments) {
-        if (segment.base <= std::min(due.log_start, uploaded))
+        if (segment.base <= std::min(std::max(due.log_start, replica.missing_end), uploaded))
             decision.local_start = std::max(decision.local_start, segment.base);
     }
     // An idle partition rolls too, since a restore from the store loses the active segment.

@@ -31,6 +31,8 @@ struct ReplicaState {
     remote::KeptSegments kept{};
     /// Of the first batch in the active segment.
     std::optional<WallTime> active_since{};
+    /// Below it, local segment files are missing. Their place is taken by the remote copies.
+    Offset missing_end = kNoOffset;
 
     [[nodiscard]] Lineage lineage() const { return {epochs, log.log_end}; }
 };

@@ -15,6 +15,7 @@
 #include "features/tiering/state/segment_id.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
+#include "storage/load/missing_records.h"
 #include "storage/upkeep/segment_access.h"
 
 namespace ottla::tiering {
@@ -133,6 +134,7 @@ ReplicaState TieredReplicas::state_of(replication::Partition& partition,
     const storage::Log& log = partition.log();
     context_.witness(log);
     const Offset committed = std::min(partition.high_watermark(), log.durable_end());
+    const auto missing = storage::missing_records(partition.log());
     return {
         .config = log.config(),
         .remote = context_.metadata.of(key_of(partition)),
@@ -143,7 +145,8 @@ ReplicaState TieredReplicas::state_of(replication::Partition& partition,
         .leader_epoch = partition.leadership().epoch,
         .faults = context_.services.node.faults,
         .kept = context_.guard->kept_segments(key_of(partition)),
-        .active_since = storage::first_active_timestamp(partition.log())};
+        .active_since = storage::first_active_timestamp(partition.log()),
+        .missing_end = missing ? missing->end : kNoOffset};
 }
 
 Task<Status> TieredReplicas::apply_retention(PartitionKey key, Entry& entry) {

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "replication/leader_check.h"
+
+#include <gtest/gtest.h>
+
+namespace ottla::replication {
+namespace {
+
+using Verdict = LeaderCheck::Verdict;
+
+TEST(LeaderCheck, WithTwoPeersOneResponseIsEnough) {
+    LeaderCheck check;
+    check.begin(LeaderEpoch{3}, Offset{10});
+    EXPECT_EQ(check.verdict(), Verdict::unknown);
+    check.on_records(kNoOffset, Offset{100}, 2);
+    EXPECT_EQ(check.verdict(), Verdict::complete);
+}
+
+TEST(LeaderCheck, TheOnlyPeerIsReadToItsHighWatermark) {
+    LeaderCheck check;
+    check.begin(LeaderEpoch{3}, Offset{10});
+    check.on_records(Offset{50}, Offset{100}, 1);
+    check.on_records(kNoOffset, Offset{100}, 1);
+    check.begin(LeaderEpoch{3}, Offset{10});
+    EXPECT_EQ(check.verdict(), Verdict::reading);
+    EXPECT_EQ(check.next(), Offset{50});
+    check.on_records(Offset{100}, Offset{100}, 1);
+    EXPECT_EQ(check.verdict(), Verdict::complete);
+}
+
+TEST(LeaderCheck, AVerdictHoldsForOneLeaderEpoch) {
+    LeaderCheck check;
+    check.begin(LeaderEpoch{3}, Offset{10});
+    check.on_records(Offset{50}, Offset{100}, 1);
+    check.on_unreadable();
+    EXPECT_EQ(check.verdict(), Verdict::incomplete);
+    check.begin(LeaderEpoch{4}, Offset{10});
+    EXPECT_EQ(check.verdict(), Verdict::unknown);
+    EXPECT_EQ(check.next(), Offset{10});
+}
+
+TEST(LeaderCheck, ItContinuesAtTheLeadersLogStart) {
+    LeaderCheck check;
+    check.begin(LeaderEpoch{3}, Offset{10});
+    check.on_out_of_range(Offset{40});
+    EXPECT_EQ(check.verdict(), Verdict::unknown);
+    EXPECT_EQ(check.next(), Offset{40});
+}
+
+}  // namespace
+}  // namespace ottla::replication
