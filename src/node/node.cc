@@ -127,7 +127,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
         std::erase_if(absent, [this](const storage::FoundLog& log) {
             return trash().directory_of({log.topic_id, log.name.partition}).has_value();
         });
-        const bool lacks_logs = partitions_.inventory().report_missing(*quorum_.image(), absent);
+        const bool lacks_logs = partitions_.inventory().add_missing(*quorum_.image(), absent);
         CO_TRY_STATUS(co_await registration_.register_broker(std::move(listeners), lacks_logs));
     }
     CO_TRY_STATUS(co_await metadata_.load_image());

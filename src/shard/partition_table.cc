@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/partition_table.h"
 
+#include <algorithm>
+
 #include "ottla/check.h"
 
 namespace ottla::broker {
@@ -98,7 +100,7 @@ Error PartitionTable::why_missing(const PartitionKey& key) const {
 Task<> PartitionTable::wait_while_opening(PartitionKey key, Instant deadline) {
     while (is_opening(key)) {
         auto wait = changed_.wait();
-        auto timed = with_deadline(runtime_, wait, deadline);
+        auto timed = with_deadline(runtime_, wait, std::max(deadline, openings_end_));
         const Status woken = co_await timed;
         if (!woken) co_return;
     }

@@ -71,6 +71,8 @@ public:
     /// some milliseconds, and a client that was sent away would be back later: it asks for metadata first, and
     /// waits retry.backoff.ms (100 by default). A longer wait would hold up the rest of its request.
     static constexpr Duration kOpenTimeout = std::chrono::milliseconds(100);
+    /// A start has left many logs to open: requests wait for them at least until then.
+    void expect_openings_until(Instant end) { openings_end_ = end; }
 
     /// Set once, by the feature that replicates these partitions.
     void set_replica_events(ReplicaEvents& events) { replica_events_ = &events; }
@@ -92,6 +94,7 @@ private:
     std::map<PartitionKey, Role> waiting_;
     /// Removed, and not let go of; null where the log was not open.
     std::multimap<PartitionKey, std::unique_ptr<replication::Partition>> leaving_;
+    Instant openings_end_;
     Event changed_;
     Runtime& runtime_;
 };

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "metadata/trash.h"
+#include "metadata/undelete.h"
 #include "node/partitions/tiered_topics.h"
 #include "storage/disk/offset_checkpoint.h"
 
@@ -97,8 +98,8 @@ void PartitionInventory::take_copies(FileWork& work) {
     });
 }
 
-bool PartitionInventory::report_missing(const metadata::MetadataImage& image,
-                                        const std::vector<storage::FoundLog>& absent) const {
+bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
+                                     const std::vector<storage::FoundLog>& absent) {
     // An undelete may have given a log another name than the one that a catalogue still lists.
     std::set<broker::PartitionKey> renamed;
     if (!absent.empty()) {
@@ -112,12 +113,18 @@ bool PartitionInventory::report_missing(const metadata::MetadataImage& image,
         if (partition == nullptr || unclaimed_.contains(log.name)) continue;
         // Any other replica may have been taken away and given back.
         if (!partition->in_isr(config_.id) &&
-            std::ranges::count(partition->eligible, config_.id) == 0)
+            std::ranges::count(partition->eligible, config_.id) == 0 &&
+            std::ranges::count(partition->last_known_eligible, config_.id) == 0)
             continue;
         any = true;
+        const bool keeps_offsets =
+            !metadata::must_withdraw({image, log.topic_id}, *partition, config_.id) &&
+            image.topic(log.topic_id)->name == log.name.topic &&
+            (!config_.object_stores.empty() || !is_tiered(image, log.name.topic));
+        if (keeps_offsets) unclaimed_.emplace(log.name, log);
         log_.write(LogLevel::warning,
-                   fmt::format("{}/{}-{} had records but is missing: recreating it empty; other "
-                               "replicas are preferred as leader",
+                   fmt::format("{}/{}-{} had records but is missing: recreating it without them; "
+                               "other replicas are preferred as leader",
                                log.log_dir, log.name.topic, log.name.partition.value()));
     }
     return any;

@@ -26,6 +26,8 @@ namespace {
 
 /// Of a start, whose plans are carried out in pieces: they take memory.
 constexpr size_t kPartitionsInPiece = 4096;
+/// A start waits for so many logs that have a catalogue entry. The others are compared with their folders while it serves.
+constexpr size_t kLogsComparedAtStart = 512;
 /// Batches of file work that wait for a disk; more make the metadata wait too.
 constexpr size_t kMostBatches = 1000;
 /// After a larger change, a worker frees the old image.
@@ -358,6 +360,7 @@ bool PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.key = role.key;
     files.name = role.name;
     inventory_.claim_log(files);
+    if (files.found) files.found->is_sole_copy = partition.replicas.size() == 1;
     files.undelete_epoch = role.undelete_epoch;
     files.is_in_sync = partition.in_isr(facts_.id) || std::ranges::count(partition.eligible, facts_.id) != 0;
     files.restores = !files.found && trash_.claim(files.key);
@@ -408,7 +411,13 @@ Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
     FilesByShard later;
     std::vector<Task<std::vector<FileWork>>> calls;
     for (auto& [owner, works] : plan.openings) {
+        for (FileWork& work : works) {
+            // A log without an entry may take minutes to scan, in which this broker should not lead.
+            const bool is_quick = work.found && work.found->entry && !find_system_topic(work.name.topic);
+            work.is_deferred = is_quick && ++compared_logs_ > kLogsComparedAtStart;
+        }
         const auto waits = std::ranges::partition(works, [this](const FileWork& work) {
+            if (work.is_deferred) return false;
             return work.found || (!work.restores && turns_.is_free(work.name) &&
                                   !blocked_.contains({work.log_dir, work.name}));
         });

@@ -140,6 +140,7 @@ private:
     /// The directories and names of logs that could not be removed.
     std::set<std::pair<std::string, TopicPartition>> blocked_;
     std::set<broker::PartitionKey> withdrawing_;
+    size_t compared_logs_ = 0;
     bool is_closing_ = false;
     Event turn_ended_;
     Gate behind_;

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/time_slice.h"
 #include "config/node_facts.h"
 #include "node/partitions/tiered_topics.h"
@@ -18,6 +20,8 @@ namespace {
 constexpr size_t kLogsAtOnce = 256;
 /// What a shard does before others get their turn: about a millisecond.
 constexpr size_t kWorksInTurn = 128;
+/// Requests wait so long for logs that a start has not waited for, as they would have waited for the start.
+constexpr Duration kDeferredOpenTimeout = std::chrono::seconds(5);
 
 void say(broker::Shard& shard,
          const TopicPartition& name,
@@ -119,6 +123,7 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
 }
 
 Task<> open(broker::Shard& shard, FileWork& work) {
+    work.is_deferred = false;
     const bool is_retry = std::exchange(work.lacks_space, false);
     if (is_retry && !shard.partitions().open_again(work.key)) {
         // The partition has gone meanwhile; its removal found no log to delete.
@@ -231,6 +236,8 @@ Task<Status> resign_replicated(broker::Shard& shard) {
 
 /// Many logs are opened at once: what each takes is a row of short waits for the I/O threads.
 Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works) {
+    if (std::ranges::any_of(works, &FileWork::is_deferred))
+        shard.partitions().expect_openings_until(shard.runtime().now() + kDeferredOpenTimeout);
     for (size_t done = 0; done < works.size(); done += kLogsAtOnce) {
         const std::span<FileWork> turn =
             std::span(works).subspan(done, std::min(kLogsAtOnce, works.size() - done));

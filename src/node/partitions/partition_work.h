@@ -55,6 +55,8 @@ struct FileWork {
     LeaderEpoch undelete_epoch = kNoLeaderEpoch;
     /// open: what a move that was cut off left.
     std::vector<storage::FoundCopy> copies;
+    /// open: the start has not waited for it.
+    bool is_deferred = false;
     /// open: the last attempt met a full disk.
     bool lacks_space = false;
     /// open: it has failed for another reason, and is not tried again.
