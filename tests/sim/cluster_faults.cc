@@ -38,12 +38,13 @@ constexpr std::array<std::string_view, kFaults> kNames = {"kill",
                                                           "replace-disk",
                                                           "flip-bit",
                                                           "misdirect-write",
+                                                          "remove-segment",
                                                           "hold-connection",
                                                           "late-requests"};
 
 /// Each takes one copy of acknowledged records away. A new disk counts twice: it asks the most.
 constexpr std::array kDestroying = {Fault::replace_disk, Fault::replace_disk, Fault::flip_bit,
-                                    Fault::misdirect_write};
+                                    Fault::misdirect_write, Fault::remove_segment};
 
 std::chrono::milliseconds in_ms(uint64_t count) {
     return std::chrono::milliseconds(static_cast<int64_t>(count));
@@ -220,6 +221,10 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
             }
             node.replace_disk();
             return revive_later(node, lasts);
+        case Fault::remove_segment:
+            node.process.kill();
+            revive_later(node, lasts);
+            [[fallthrough]];
         case Fault::flip_bit:
         case Fault::misdirect_write:
             cluster_.electable.disk_damaged(BrokerId{node.id});
@@ -288,6 +293,11 @@ void ClusterFaults::damage_segment(Fault fault, SimDisk& disk) {
         batches.emplace_back(cursor.position(), cursor.position() + cursor.batch().size());
     }
     if (batches.empty()) return;
+    if (fault == Fault::remove_segment) {
+        cluster_.world.note(fmt::format("{} is removed", path));
+        CHECK(disk.unlink(path).has_value(), "the segment was listed");
+        return;
+    }
     const auto [begin, end] = batches[random_.below(batches.size())];
     const uint64_t at = random_.between(begin + batch_layout::kAttributes, end - 1);
     cluster_.world.note(fmt::format("{} is damaged at byte {}", path, at));

@@ -40,10 +40,11 @@ enum class Fault : uint8_t {
     replace_disk,     ///< a node comes back with nothing
     flip_bit,         ///< in a segment of one replica
     misdirect_write,  ///< a piece of such a segment also lands at another place of it
+    remove_segment,   ///< of one replica, while its node is down
     hold_connection,  ///< one connection delivers nothing while the others pass
     late_requests,    ///< of one API between nodes: they arrive after their senders have given up
 };
-inline constexpr size_t kFaults = 26;
+inline constexpr size_t kFaults = 27;
 std::string_view name_of(Fault fault);
 
 class ClusterFaults {

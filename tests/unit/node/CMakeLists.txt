@@ -5,3 +5,4 @@ ottla_tests(network_test.cc other_controllers_test.cc protection_test.cc quorum_
 ottla_tests(control_shard_test.cc)
 ottla_tests(disk_speed_test.cc slow_disk_test.cc)
 ottla_tests(catching_up_test.cc undelete_test.cc)
+ottla_tests(missing_segments_test.cc)
