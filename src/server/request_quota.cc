@@ -12,8 +12,27 @@ namespace {
 
 using metadata::QuotaType;
 
-/// The same response with another throttle time. Its place differs by API and version, so the body is decoded and
-/// encoded again; only throttled requests pay for that.
+/// `frame` with `value` in place of the four bytes at `position`. It reads none of its bytes.
+Chain with_int32(const Chain& frame, size_t position, int32_t value) {
+    protocol::Writer field;
+    field.int32(value);
+    Chain before;
+    Chain after;
+    size_t begin = 0;
+    for (const Buffer& piece : frame.pieces()) {
+        const auto within = [&](size_t at) { return std::clamp(at, begin, begin + piece.size()) - begin; };
+        const size_t behind = within(position + sizeof(value));
+        before.append(piece.slice(0, within(position)));
+        after.append(piece.slice(behind, piece.size() - behind));
+        begin += piece.size();
+    }
+    before.append(field.finish());
+    before.append(std::move(after));
+    return before;
+}
+
+/// The same response with another throttle time. Unless that is its first field, the body is decoded and encoded
+/// again; only throttled requests pay for that.
 Chain with_throttle_time(const Chain& frame,
                          protocol::ApiKey key,
                          int16_t version,
@@ -26,6 +45,8 @@ Chain with_throttle_time(const Chain& frame,
     const auto fields = row->layout().fields;
     const auto field = std::ranges::find(fields, "throttleTimeMs", &protocol::FieldLayout::name);
     if (field == fields.end() || !field->versions.contains(version)) return frame;
+    // A Fetch response must take this way, because its records may be mapped, and cannot be read then.
+    if (field == fields.begin()) return with_int32(frame, body_start, to_milliseconds(pause));
     const Buffer whole = frame.flatten();
     auto body = protocol::AnyMessage::decode(*row, version,
                                              whole.slice(body_start, whole.size() - body_start));
