@@ -45,7 +45,10 @@ struct Backend::World {
     };
 
     explicit World(BackendOptions chosen);
-    ~World() { threads.reset(); }  // Jobs come home to loops that are still there.
+    ~World() {
+        files->mapped().set_closer({});
+        threads.reset();  // Jobs come home to loops that are still there.
+    }
     void start_workers();
     void serve(Shard& shard);
     void run_until_quiet();
@@ -83,6 +86,9 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
         shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
                                  shard == shards.front() ? options.warn : nullptr);
     }
+    files->mapped().set_closer([this](ChargedDescriptor descriptor) {
+        close_on(threads->bulk(), shards.front()->home, std::move(descriptor));
+    });
     if (options.is_broker) start_workers();
 }
 

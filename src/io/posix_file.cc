@@ -25,25 +25,12 @@ constexpr size_t kLeastPastCache = 64 * 1024;
 /// What one call copies: it is in the way of whoever wakes up on its core meanwhile.
 constexpr size_t kCopyStep = 256 * 1024;
 
-class CloseJob final : public IoJob {
-public:
-    CloseJob(IoHome& home, ChargedDescriptor descriptor)
-        : IoJob(home), descriptor_(std::move(descriptor)) {}
-    void perform() override { descriptor_.close(); }
-    void come_home() override {}
-
-private:
-    ChargedDescriptor descriptor_;
-};
-
 bool is_multiple(uint64_t value) { return value % kDirectAlignment == 0; }
 off_t to_off(uint64_t position) { return static_cast<off_t>(position); }
 
 }  // namespace
 
-PosixFile::~PosixFile() {
-    queues_.closing.push(std::make_unique<CloseJob>(home_, std::move(owned_)));
-}
+PosixFile::~PosixFile() { close_on(queues_.closing, home_, std::move(owned_)); }
 
 Status PosixFile::failure(std::string_view doing, int error) const {
     return std::unexpected(file_error(doing, path_, error));

@@ -200,6 +200,17 @@ Status check_file(const std::string& path) {
     return fail(ErrorCode::io_error, why.error().detail);
 }
 
+/// An unlink, or a rename. The file that loses its name must not keep its blocks for responses.
+Status remove_name(const FileSystemOp& op, MappedFiles& mapped) {
+    const bool renames = op.kind == FileSystemOp::Kind::rename;
+    struct stat removed{};
+    const bool exists = ::lstat((renames ? op.to : op.path).c_str(), &removed) == 0;
+    if ((renames ? ::rename(op.path.c_str(), op.to.c_str()) : ::unlink(op.path.c_str())) != 0)
+        return path_failure(renames ? "rename" : "unlink", op.path);
+    if (exists) mapped.copy_out({removed.st_dev, removed.st_ino});
+    return {};
+}
+
 class PosixFileLock final : public FileLock {
 public:
     PosixFileLock(int descriptor, FileIdentity identity, std::shared_ptr<ProcessFiles> process)
@@ -274,9 +285,7 @@ Status PosixFileSystem::perform(FileSystemOp& op) {
             if (errno == EEXIST || errno == ENOTDIR) errno = ENOTEMPTY;
             return path_failure("remove directory", op.path);
         case FileSystemOp::Kind::rename:
-            return ::rename(path, op.to.c_str()) == 0 ? Status() : path_failure("rename", op.path);
-        case FileSystemOp::Kind::unlink:
-            return ::unlink(path) == 0 ? Status() : path_failure("unlink", op.path);
+        case FileSystemOp::Kind::unlink: return remove_name(op, process_->mapped());
         case FileSystemOp::Kind::sync_directory: return sync_names(op.path);
         case FileSystemOp::Kind::sync_all: return sync_file_system(op.path, process_->locks());
         case FileSystemOp::Kind::space: return space_of(op);

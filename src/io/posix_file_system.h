@@ -13,13 +13,14 @@
 #include <memory>
 #include <utility>
 
+#include "base/sendfile_stats.h"
 #include "io/block_pool.h"
 #include "io/options.h"
 #include "io/posix_file.h"
 
 namespace ottla::io {
 
-class PosixFileSystem final : public FileSystem, public OpOwner {
+class PosixFileSystem final : public FileSystem, public SendfileStats, public OpOwner {
 public:
     PosixFileSystem(IoThreads& threads,
                     IoHome& home,
@@ -29,6 +30,7 @@ public:
     BlockRef read_block(size_t bytes) override;
     BlockRef write_block(size_t bytes) override;
     void cancel(Op& op) noexcept override;
+    SendfileUsage sendfile_usage() const override { return process_->mapped().usage(); }
     /// The call itself, on an I/O thread.
     Status perform(FileSystemOp& op);
     /// For OpJob.

@@ -15,7 +15,22 @@ private:
     FileSystem& files_;
 };
 
+class CloseJob final : public IoJob {
+public:
+    CloseJob(IoHome& completions, ChargedDescriptor descriptor)
+        : IoJob(completions), descriptor_(std::move(descriptor)) {}
+    void perform() override { descriptor_.close(); }
+    void come_home() override {}
+
+private:
+    ChargedDescriptor descriptor_;
+};
+
 }  // namespace
+
+void close_on(IoQueue& queue, IoHome& completions, ChargedDescriptor descriptor) {
+    queue.push(std::make_unique<CloseJob>(completions, std::move(descriptor)));
+}
 
 void ProcessFiles::report_shortage(Instant now) {
     const std::lock_guard lock(mutex_);

@@ -14,6 +14,9 @@
 
 namespace ottla::io {
 
+/// A shard closes no file itself, because that can wait for the disk.
+void close_on(IoQueue& queue, IoHome& completions, ChargedDescriptor descriptor);
+
 class LockTable {
 public:
     bool add(FileIdentity file) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/process_stats.h"
+#include "base/sendfile_stats.h"
 #include "config/node_facts.h"
 #include "ottla/log.h"
 #include "protocol/api_table.h"
@@ -173,6 +174,18 @@ void add_process(const ProcessUsage& usage, WallTime started, Exposition& out) {
               static_cast<double>(started.value()) / 1000);
 }
 
+void add_sendfile(const SendfileUsage& usage, Exposition& out) {
+    out.gauge("ottla_sendfile_open_files", "Segment files that unsent responses refer to.",
+              static_cast<double>(usage.open_files));
+    out.gauge("ottla_sendfile_open_files_limit", "Limit of these files.",
+              static_cast<double>(usage.max_open_files));
+    out.counter("ottla_sendfile_refused_total", "Reads that were copied because of that limit.",
+                static_cast<double>(usage.refused_ranges));
+    out.counter("ottla_sendfile_copied_bytes_total",
+                "Unsent bytes that were copied to memory because their segment was removed.",
+                static_cast<double>(usage.copied_bytes));
+}
+
 }  // namespace
 
 Task<> add_server_metrics(server::Frontend& frontend, WallTime started, Exposition& out) {
@@ -197,6 +210,8 @@ Task<> add_server_metrics(server::Frontend& frontend, WallTime started, Expositi
     if (const ProcessStats* stats = process_stats(frontend.runtime())) {
         add_process(stats->process_usage(), started, out);
     }
+    if (const auto* stats = dynamic_cast<const SendfileStats*>(&frontend.services().ports.files))
+        add_sendfile(stats->sendfile_usage(), out);
     out.counter("ottla_log_lines_dropped_total",
                 "Log lines dropped because standard error did not keep up.",
                 static_cast<double>(frontend.services().log.dropped_lines()));

@@ -10,6 +10,7 @@
 
 #include <thread>
 
+#include "base/sendfile_stats.h"
 #include "io/file_system_traits.h"
 #include "io/write_back.h"
 #include "tests/sim/random.h"
@@ -115,7 +116,8 @@ Task<int> overwrites_mapped(Ports ports, std::string path) {
     (void)co_await file->write(0, content);
     Pair pair = co_await connected(ports);
     const Buffer unsent = file->map_cached(0, content.size()).value();
-    const Status in_socket = co_await pair.server->write(unsent);
+    const Status in_socket =
+        co_await pair.server->write(file->map_cached(0, content.size()).value());
     EXPECT_TRUE(in_socket);
     file = (co_await ports.files.open(path, {.write = true})).value();
     const auto cut = co_await file->truncate_mapped(5000);
@@ -123,8 +125,10 @@ Task<int> overwrites_mapped(Ports ports, std::string path) {
     (void)co_await file->write(5000, pattern(30'000, 8));
     const auto received = co_await read_exactly(*pair.client, content.size());
     EXPECT_TRUE(received.value() == content);
-    const Status spliced = co_await pair.server->write(unsent);
-    EXPECT_FALSE(spliced);
+    const Status copied = co_await pair.server->write(unsent);
+    EXPECT_TRUE(copied);
+    const auto from_copy = co_await read_exactly(*pair.client, content.size());
+    EXPECT_TRUE(from_copy.value() == content);
     const BlockRef kept = make_block(5000);
     (void)co_await file->read(0, 5000, kept);
     EXPECT_TRUE(Buffer(kept, 0, 5000) == content.slice(0, 5000));
@@ -135,6 +139,47 @@ TEST(DirectIo, APeerNeverGetsWhatWasWrittenOverAMappedRange) {
     const TemporaryDirectory directory("/var/tmp");
     Process process;
     process.run(overwrites_mapped(process.on(0), directory.file("log")));
+}
+
+Task<int> removes_mapped(Ports ports, std::string path) {
+    const auto& stats = dynamic_cast<const SendfileStats&>(ports.files);
+    const Buffer content = pattern(300'000, 7);
+    Pair pair = co_await connected(ports);
+    for (const bool is_replaced : {false, true}) {
+        const uint64_t copied_before = stats.sendfile_usage().copied_bytes;
+        (void)co_await ports.files.put(path, content);
+        (void)co_await ports.files.put(path + ".swap", pattern(100, 8));
+        const auto file = (co_await ports.files.open(path, {.write = true})).value();
+        const Buffer begun = file->map_cached(0, content.size()).value();
+        const Buffer overlapping = file->map_cached(65'536, 200'000).value();
+        const Status in_socket = co_await pair.server->write(begun.slice(0, 10'000));
+        EXPECT_TRUE(in_socket);
+        auto removing =
+            is_replaced ? ports.files.rename(path + ".swap", path) : ports.files.unlink(path);
+        const Status removed = co_await std::move(removing);
+        EXPECT_TRUE(removed);
+        EXPECT_EQ(stats.sendfile_usage().open_files, 0U);
+        // Of the second range, only the end is no piece of the first.
+        EXPECT_EQ(stats.sendfile_usage().copied_bytes - copied_before,
+                  290'000U + (265'536 - 262'144));
+        EXPECT_FALSE(file->map_cached(0, content.size())) << "nothing would copy it";
+        Chain rest(begun.slice(10'000, 290'000));
+        rest.append(overlapping);
+        Chain expected(content);
+        expected.append(content.slice(65'536, 200'000));
+        Status wrote = fail(ErrorCode::none);
+        ports.runtime.spawn(write_all(*pair.server, std::move(rest), wrote));
+        const auto received = co_await read_exactly(*pair.client, expected.size());
+        EXPECT_TRUE(received.value() == expected.flatten());
+        while (!wrote) co_await ports.runtime.yield();
+    }
+    co_return 0;
+}
+
+TEST(DirectIo, AFileThatLosesItsNameIsClosedAndWhatIsUnsentIsCopied) {
+    const TemporaryDirectory directory("/var/tmp");
+    Process process;
+    process.run(removes_mapped(process.on(0), directory.file("log")));
 }
 
 struct ClosesOnShortage final : ShortageObserver {
@@ -154,7 +199,8 @@ Task<int> exhausts_budgets(Ports ports, std::string path) {
     (void)co_await second->write(0, pattern(100, 1));
     EXPECT_FALSE(second->map_cached(0, 100));
     mapped = Buffer();
-    EXPECT_TRUE(second->map_cached(0, 100));
+    // An I/O thread closes the descriptor.
+    while (!second->map_cached(0, 100)) co_await ports.runtime.yield();
     co_return 0;
 }
 
