@@ -31,6 +31,8 @@ constexpr size_t kParallelFolders = 8;
 constexpr Duration kHoldTime = std::chrono::minutes(1);
 constexpr Duration kRemovalRetryInterval = std::chrono::seconds(30);
 constexpr Duration kMaxSpaceCheckInterval = std::chrono::seconds(5);
+/// A log that takes longer to arrive may itself be waiting for space.
+constexpr Duration kArrivalTimeout = std::chrono::seconds(10);
 /// No disk is filled faster.
 constexpr int64_t kMaxBytesPerMs = 4'000'000;
 
@@ -76,9 +78,10 @@ void Trash::found(const std::vector<storage::KeptLog>& logs,
     for (const storage::KeptLog& log : logs) add(log);
 }
 
-void Trash::add(const storage::KeptLog& log) {
+void Trash::add(const storage::KeptLog& log, Instant planned_at) {
     if (directories_.contains(log.log_dir))
-        entries_.insert_or_assign({key_of(log), log.log_dir}, Entry{log, {}});
+        entries_.insert_or_assign({key_of(log), log.log_dir},
+                                  Entry{.log = log, .planned_at = planned_at});
 }
 
 void Trash::follow(metadata::ImagePtr image, bool may_have_changed) {
@@ -114,8 +117,8 @@ storage::KeptLog Trash::as_unexplained(const metadata::MetadataImage& image,
 std::optional<std::string> Trash::directory_of(const PartitionKey& key,
                                                const Uuid& assigned) const {
     if (const auto [first, end] = arriving_.equal_range(key);
-        first != end && directories_.contains(std::prev(end)->second))
-        return std::prev(end)->second;
+        first != end && directories_.contains(std::prev(end)->second.log_dir))
+        return std::prev(end)->second.log_dir;
     std::optional<std::string> found;
     for (auto at = entries_.lower_bound({key, {}}); at != entries_.end() && at->first.first == key;
          ++at) {
@@ -132,7 +135,10 @@ bool Trash::claim(const PartitionKey& key) {
 }
 
 void Trash::on_planned(const FileWork& work) {
-    if (work.keep_as) arriving_.emplace(key_of(*work.keep_as), work.log_dir);
+    if (!work.keep_as) return;
+    const bool is_deleted = work.keep_as->reason == KeepReason::deleted;
+    arriving_.emplace(key_of(*work.keep_as),
+                      Arrival{work.log_dir, is_deleted ? runtime_.now() : kNever});
 }
 
 void Trash::on_start(FileWork& work) {
@@ -144,9 +150,12 @@ void Trash::on_start(FileWork& work) {
 }
 
 void Trash::on_end(FileWork& work) {
-    if (work.keep_as) arriving_.erase(arriving_.lower_bound(key_of(*work.keep_as)));
+    Instant planned_at{};
+    if (work.keep_as)
+        planned_at =
+            arriving_.extract(arriving_.lower_bound(key_of(*work.keep_as))).mapped().planned_at;
     if (work.restores && !work.kept && !arriving_.contains(work.key)) release(work.key);
-    if (work.kept) add(*std::exchange(work.kept, std::nullopt));
+    if (work.kept) add(*std::exchange(work.kept, std::nullopt), planned_at);
     if (!std::exchange(is_check_due_, true)) changed_.notify_all();
 }
 
@@ -255,7 +264,7 @@ Task<broker::TrashListing> Trash::list(Uuid held) {
     if (!image_) co_return listing;
     std::set<Uuid> ids{held};
     if (held.is_zero()) {
-        for (const auto& [key, log_dir] : arriving_) ids.insert(ids.end(), key.topic_id);
+        for (const auto& [key, arrival] : arriving_) ids.insert(ids.end(), key.topic_id);
     }
     const std::vector<Key> keys = co_await keys_of(held);
     if (held.is_zero()) {
@@ -302,6 +311,7 @@ Task<> Trash::run() {
             const Duration until_pressed = std::chrono::milliseconds(left / kMaxBytesPerMs);
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
+        for (auto& [path, pending] : pending_space_) pending.end_removal();
         size_.set(std::ssize(entries_));
         const Instant next =
             entries_.empty() ? kNever : std::min(next_check_, runtime_.now() + interval);
@@ -312,16 +322,25 @@ Task<> Trash::run() {
     }
 }
 
-Task<Status> Trash::remove(Key key, bool needs_space) {
-    auto found = entries_.find(key);
+bool Trash::may_remove(const Key& key, bool needs_space) const {
+    const auto found = entries_.find(key);
     if (found == entries_.end() || claimed_.contains(key.first) || arriving_.contains(key.first) ||
         background_.is_stopped())
-        co_return Status();
+        return false;
     const TrashState state = state_of(found->second);
-    const bool gives_way =
-        needs_space && state == TrashState::deleted && !held_.contains(key.first.topic_id);
-    if (state != TrashState::purging && !gives_way) co_return Status();
-    found->second.is_being_removed = true;
+    return state == TrashState::purging ||
+           (needs_space && state == TrashState::deleted && !held_.contains(key.first.topic_id));
+}
+
+Task<Status> Trash::remove(Key key, bool needs_space) {
+    if (!may_remove(key, needs_space)) co_return Status();
+    (void)co_await read_details(key);
+    (void)co_await measure(key.second);
+    if (!may_remove(key, needs_space)) co_return Status();
+    auto found = entries_.find(key);
+    const TrashState state = state_of(found->second);
+    if (!std::exchange(found->second.is_being_removed, true) && found->second.details)
+        pending_space_[key.second].expect(found->second.details->log.bytes, runtime_.now());
     const storage::KeptLog log = found->second.log;
     if (state == TrashState::deleted) {
         const Result<bool> stays = co_await drop_local_records(log);
@@ -365,8 +384,24 @@ Task<> Trash::remove_all(std::vector<Key> keys, bool needs_space) {
     (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, each);
 }
 
+Task<Result<DiskSpace>> Trash::measure(std::string log_dir) {
+    CO_TRY(DiskSpace space, co_await services_.ports.files.space(log_dir));
+    const int64_t pending = pending_space_[log_dir].observe(bounded(space.free), runtime_.now());
+    space.free += static_cast<uint64_t>(pending);
+    co_return space;
+}
+
+Instant Trash::oldest_arrival(const std::string& log_dir) const {
+    Instant oldest = kNever;
+    for (const auto& [key, arrival] : arriving_) {
+        if (runtime_.now() - arrival.planned_at < kArrivalTimeout && arrival.log_dir == log_dir)
+            oldest = std::min(oldest, arrival.planned_at);
+    }
+    return oldest;
+}
+
 Task<int64_t> Trash::headroom(std::string log_dir) {
-    const Result<DiskSpace> space = co_await services_.ports.files.space(log_dir);
+    const Result<DiskSpace> space = co_await measure(log_dir);
     if (!space || space->size == 0) co_return INT64_MAX;
     const Settings& settings = services_.metadata.settings();
     const int64_t left = bounded(space->free) - min_free_bytes(settings, bounded(space->size));
@@ -400,6 +435,7 @@ Task<int64_t> Trash::make_space(std::string log_dir) {
         std::vector<Key> logs;
         int64_t bytes = 0;
     };
+    const Instant arriving_since = oldest_arrival(log_dir);
     const std::vector<Key> keys = co_await keys_of({});
     // What has left the trash anyway goes first.
     co_await remove_all(keys, /*needs_space=*/false);
@@ -413,7 +449,8 @@ Task<int64_t> Trash::make_space(std::string log_dir) {
         const Uuid& id = key.first.topic_id;
         const auto found = entries_.find(key);
         if (key.second != log_dir || found == entries_.end() || held_.contains(id) ||
-            state_of(found->second) != TrashState::deleted)
+            state_of(found->second) != TrashState::deleted ||
+            found->second.planned_at > arriving_since)
             continue;
         const std::optional<Details>& details = found->second.details;
         const auto topic = TrashEntry(*image_, id).deleted();

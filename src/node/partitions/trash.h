@@ -6,6 +6,7 @@
 //   - An unexplained log is removed only after the metadata has recorded `topic purge` of its id.
 //   - A deleted topic's log is removed once the topic has left the trash, or for disk space.
 //   - For disk space, a tiered log loses only what is not in the remote store.
+//   - Space that is on its way counts as free: that of removed logs, and of older ones that are arriving.
 //   - No log is removed while a partition claims it.
 #pragma once
 
@@ -19,6 +20,7 @@
 #include "base/trash_state.h"
 #include "contracts/node_view.h"
 #include "node/partitions/partition_work.h"
+#include "node/partitions/pending_space.h"
 #include "ottla/metrics.h"
 #include "storage/directory/kept_log.h"
 
@@ -76,11 +78,18 @@ private:
         /// Reading its details has been tried, even if that failed.
         bool is_read = false;
         bool is_being_removed = false;
+        /// When it began to arrive. Zero if it was found at the start.
+        Instant planned_at{};
+    };
+    struct Arrival {
+        std::string log_dir;
+        /// kNever for an unexplained log, which never makes space.
+        Instant planned_at;
     };
     /// The topic id, the partition and the log directory.
     using Key = std::pair<broker::PartitionKey, std::string>;
 
-    void add(const storage::KeptLog& log);
+    void add(const storage::KeptLog& log, Instant planned_at = {});
     [[nodiscard]] TrashState state_of(const Entry& entry) const;
     Task<Status> read_details(Key key);
     [[nodiscard]] std::optional<broker::TrashListing::value_type> describe(const Uuid& id) const;
@@ -88,16 +97,21 @@ private:
     Task<std::vector<Key>> keys_of(Uuid topic);
 
     Task<> run();
+    [[nodiscard]] bool may_remove(const Key& key, bool needs_space) const;
     Task<Status> remove(Key key, bool needs_space);
     /// Returns whether a stub of the log stays.
     Task<Result<bool>> drop_local_records(storage::KeptLog log);
     Task<> remove_all(std::vector<Key> keys, bool needs_space);
+    /// Its free space includes what is pending.
+    Task<Result<DiskSpace>> measure(std::string log_dir);
+    /// When the oldest deleted log began to arrive that is still worth waiting for, or kNever.
+    [[nodiscard]] Instant oldest_arrival(const std::string& log_dir) const;
     /// How much more may be written to a directory before the trash has to give way.
     Task<int64_t> headroom(std::string log_dir);
     /// Removing fewer bytes would not relieve the disk.
     Task<int64_t> min_useful_bytes(std::string log_dir);
     /// Removes deleted topics, oldest first and small ones last, until there is headroom. Returns
-    /// the headroom, which is negative only if nothing more is worth removing.
+    /// the headroom, which is negative only if nothing more is worth removing now.
     Task<int64_t> make_space(std::string log_dir);
 
     const broker::Services& services_;
@@ -108,9 +122,10 @@ private:
     metadata::ImagePtr image_;
     /// By path.
     std::map<std::string, storage::ServedDirectory> directories_;
+    std::map<std::string, PendingSpace> pending_space_;
     std::map<Key, Entry> entries_;
     /// The logs that are being set aside and their directories, in the order of that work.
-    std::multimap<broker::PartitionKey, std::string> arriving_;
+    std::multimap<broker::PartitionKey, Arrival> arriving_;
     std::set<broker::PartitionKey> claimed_;
     /// Topics that are being undeleted, and until when.
     std::map<Uuid, Instant> held_;
