@@ -11,6 +11,7 @@
 #include "controller/placement.h"
 #include "controller/refusal.h"
 #include "metadata/delta.h"
+#include "metadata/name_case.h"
 #include "metadata/topic_guards.h"
 
 namespace ottla::controller {
@@ -89,7 +90,9 @@ Result<MetadataRecords> new_partitions(const metadata::MetadataImage& image,
     MetadataRecords records;
     int32_t index = first;
     for (const NewPartition& one : placed) {
-        records.emplace_back(new_partition(image, topic->id, index++, one));
+        protocol::PartitionRecord record = new_partition(image, topic->id, index++, one);
+        TRY_STATUS(metadata::check_own_folders(image, topic->name, record));
+        records.emplace_back(std::move(record));
     }
     return records;
 }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "controller/placement.h"
+#include "metadata/name_case.h"
 
 namespace ottla::controller {
 namespace {
@@ -117,6 +118,8 @@ Result<Change> reassign_one(const ElectionView& view,
     TRY(PartitionGoal goal,
         wanted.replicas ? reassigned(view.image, *partition, *wanted.replicas, may_change_factor)
                         : cancelled(view, *topic, index, *partition));
+    TRY_STATUS(metadata::check_own_folders(view.image, {name, index},
+                                           without(goal.replicas, partition->replicas)));
     return change_partition(view, *topic, index, *partition, std::move(goal));
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/coordinator_topics.h"
+#include "base/java_text.h"
 #include "base/printable.h"
 #include "base/settings/requests.h"
 #include "base/uuid.h"
@@ -15,6 +16,7 @@
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
+#include "metadata/name_case.h"
 #include "metadata/topic_guards.h"
 #include "ottla/check.h"
 
@@ -35,6 +37,27 @@ constexpr int8_t kFromTopic = 1;
 std::string metric_name(std::string name) {
     std::ranges::replace(name, '.', '_');
     return name;
+}
+
+/// No metric name has a slash, so both kinds of keys fit into one table.
+std::string caseless_name(const std::string& name) { return "/" + ascii_lower(name); }
+
+/// Refuses a case variant of another topic if a broker that ignores case could get a replica of it.
+Status check_case(const metadata::MetadataImage& image,
+                  const CreateTopicsRequest::CreatableTopic& topic,
+                  const std::map<std::string, std::set<std::string>>& in_request) {
+    BrokerId broker = topic.assignments.empty() ? metadata::first_ignoring_case(image) : kNoBroker;
+    for (const auto& assignment : topic.assignments) {
+        for (const int32_t id : assignment.broker_ids) {
+            if (metadata::ignores_case(image, BrokerId{id})) broker = BrokerId{id};
+        }
+    }
+    if (broker == kNoBroker) return {};
+    if (const auto found = in_request.find(caseless_name(topic.name)); found != in_request.end())
+        return std::unexpected(metadata::case_collision(topic.name, *found->second.begin(), broker));
+    const std::vector<metadata::TopicPtr> variants = metadata::case_variants(image, topic.name);
+    if (variants.empty()) return {};
+    return std::unexpected(metadata::case_collision(topic.name, variants.front()->name, broker));
 }
 
 /// An internal topic that is created by hand must not inherit the brokers' retention.
@@ -116,7 +139,9 @@ Controller::TopicResult Controller::create_topic(const NewTopic& topic,
                                                  Records& records) const {
     TopicResult failure;
     failure.name = topic.name;
-    if (Status named = check_topic_name(topic.name, in_request); !named) {
+    Status named = check_topic_name(topic.name, in_request);
+    if (named) named = check_case(image_, topic, in_request);
+    if (!named) {
         set_error(failure, named.error());
         return failure;
     }
@@ -140,6 +165,7 @@ Controller::TopicResult Controller::create_topic(const NewTopic& topic,
         return failure;
     }
     in_request[metric_name(topic.name)].insert(topic.name);
+    in_request[caseless_name(topic.name)].insert(topic.name);
     TopicResult result = describe_new_topic(topic, id, *made);
     std::ranges::move(*made, std::back_inserter(records));
     return result;

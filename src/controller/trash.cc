@@ -21,6 +21,7 @@
 #include "controller/tiering_rules.h"
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
+#include "metadata/name_case.h"
 #include "metadata/trash.h"
 #include "metadata/undelete.h"
 
@@ -294,6 +295,8 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
                                 incomplete.size(), partitions.size(), incomplete.front()));
     }
     TRY(auto records, partition_records(image, id, partitions));
+    for (const auto& record : records)
+        TRY_STATUS(metadata::check_own_folders(image, wanted.name, record));
     auto decision = controller.create_topics(
         plain_request(TrashEntry(image, id), wanted, records.front().leader), std::span(&id, 1));
     auto& result = decision.response.topics.front();

@@ -69,6 +69,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     }
     CO_TRY_STATUS(co_await storage_.serve(found.log_dirs_of(facts_.id)));
     partitions_.found(directories.logs(), directories.copies(), directories.served());
+    partitions_.placement().set_ignoring_case(storage_.ignoring_case());
     partitions_.trash().found(directories.kept_logs(), directories.served());
     co_return Status();
 }

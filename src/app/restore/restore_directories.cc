@@ -2,15 +2,20 @@
 #include "app/restore/restore_directories.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
+#include <tuple>
 #include <utility>
 
+#include "base/java_text.h"
 #include "config/descriptors.h"
+#include "metadata/name_case.h"
 #include "node/directories/incarnation_files.h"
 #include "node/directories/log_directories.h"
 #include "ottla/fan_out.h"
 #include "raft/metadata_folder.h"
 #include "raft/quorum_state.h"
+#include "storage/directory/case_probe.h"
 #include "storage/directory/meta_properties.h"
 #include "storage/directory/restoring_file.h"
 #include "storage/segment/atomic_file.h"
@@ -58,6 +63,16 @@ Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan
     for (RestoredPartition& partition : plan.partitions) {
         if (std::ranges::count(partition.replicas, node_.id.value()) != 0)
             own.emplace_back(&partition, &place(partition));
+    }
+    std::map<std::tuple<std::string, std::string, PartitionIndex>, std::string> folders;
+    for (const auto& [partition, directory] : own) {
+        const std::string& topic = partition->name.topic;
+        const auto [first, is_new] = folders.try_emplace(
+            {directory->path, ascii_lower(topic), partition->name.index}, topic);
+        if (is_new) continue;
+        const bool collides = co_await storage::ignores_case(files_, directory->path);
+        if (collides)
+            co_return std::unexpected(metadata::case_collision(topic, first->second, node_.id));
     }
     std::vector<std::string> paths;
     for (size_t i = 0; i < directories_.size(); ++i) {

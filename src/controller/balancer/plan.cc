@@ -13,6 +13,7 @@
 #include "controller/balancer/stored_loads.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
+#include "metadata/name_case.h"
 #include "metadata/slow_disks.h"
 #include "ottla/check.h"
 
@@ -84,8 +85,10 @@ private:
     std::vector<PlacedPartition> read_partitions() {
         std::vector<PlacedPartition> partitions;
         partitions.reserve(image_.partition_count());
+        const bool ignores_case = metadata::first_ignoring_case(image_) != kNoBroker;
         for (const auto& [name, topic] : image_.topics) {
-            const bool may_move = !is_excluded(name);
+            const bool may_move = !is_excluded(name) &&
+                                  (!ignores_case || metadata::case_variants(image_, name).empty());
             for (const auto& [index, state] : topic->partitions) {
                 const Source& source =
                     sources_.emplace_back(PartitionId(topic->id, index), state.get());

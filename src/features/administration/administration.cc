@@ -30,6 +30,7 @@ Administration::Administration(const Services& services,
                                HealthReporter& health,
                                const NodeView& node)
     : Feature(services),
+      services_(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
       store_(services.store),

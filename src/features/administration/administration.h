@@ -27,10 +27,13 @@ public:
                    HealthReporter& health,
                    const NodeView& node);
 
+    [[nodiscard]] const Services& services() const { return services_; }
     [[nodiscard]] MetadataView& metadata() const { return metadata_; }
     [[nodiscard]] PartitionTable& partitions() const { return partitions_; }
     [[nodiscard]] storage::LogStore& store() const { return store_; }
     [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
+    /// That of shard 0 is held while a move to a directory that ignores case is checked and begun.
+    [[nodiscard]] Budget& case_check_mutex() { return case_check_mutex_; }
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
     [[nodiscard]] ChangeAuthors& authors() const { return *authors_; }
@@ -43,6 +46,7 @@ public:
     void set_purges(PurgeProgress* purges) { purges_ = purges; }
 
 private:
+    const Services& services_;
     MetadataView& metadata_;
     PartitionTable& partitions_;
     storage::LogStore& store_;
@@ -51,6 +55,7 @@ private:
     ConsoleCallServer& console_;
     HealthReporter& health_;
     const NodeView& node_;
+    Budget case_check_mutex_{runtime(), 1};
     ChangeAuthors* authors_ = nullptr;
     PurgeProgress* purges_ = nullptr;
 };

@@ -12,11 +12,11 @@
 #include "contracts/purge_progress.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "features/administration/begin_move.h"
 #include "metadata/balancer_state.h"
 #include "ottla/workers.h"
 #include "server/by_owner.h"
 #include "server/common.h"
-#include "shard/requested_moves.h"
 #include "storage/directory/log_store.h"
 
 namespace ottla::server {
@@ -41,7 +41,7 @@ Task<std::vector<ErrorCode>> move_on_owner(broker::Administration& owner,
     TimeSlice slice(owner.runtime());
     for (const AlterItem& item : items) {
         if (slice.is_over()) co_await slice.yield();
-        const ErrorCode code = co_await owner.log_moves().alter(item.key, item.log_dir);
+        const ErrorCode code = co_await begin_move(owner, item.key, item.log_dir);
         codes.push_back(code);
     }
     co_return codes;

@@ -7,6 +7,7 @@
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "features/administration/failover.h"
+#include "metadata/name_case.h"
 #include "server/common.h"
 #include "server/long_list.h"
 #include "shard/topic_creator.h"
@@ -115,7 +116,11 @@ TopicAnswer missing_by_name(const Context& context,
     answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
     answer.is_internal = broker::is_internal_topic(name);
     // Internal topics are made by their coordinators, with their own settings.
-    if (allowed && !answer.is_internal) {
+    if (allowed && metadata::first_ignoring_case(context.image()) != kNoBroker &&
+        !metadata::case_variants(context.image(), name).empty()) {
+        // A producer would otherwise wait for the topic until it times out.
+        answer.error_code = to_wire(ErrorCode::invalid_topic_exception);
+    } else if (allowed && !answer.is_internal) {
         context.services().topic_creator.create(
             name, fmt::format("for a Metadata request from {} (auto.create.topics.enable=true)",
                               client_of(context)));

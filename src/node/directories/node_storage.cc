@@ -13,6 +13,7 @@
 #include "node/lifecycle/run_on.h"
 #include "node/quorum/cluster_search.h"
 #include "node/quorum/quorum_member.h"
+#include "storage/directory/case_probe.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
@@ -121,6 +122,12 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
         lifecycle_.log().write(LogLevel::warning, "corruption detected: " + line);
     }
     const auto served = directories_->served();
+    for (const storage::ServedDirectory& one : served) {
+        if (one.failure) continue;
+        const bool ignores_case =
+            co_await storage::ignores_case(lifecycle_.ports().files, one.path);
+        if (ignores_case) ignoring_case_.insert(one.path);
+    }
     co_await incarnation_.open(paths);
     for (uint32_t index = 0; index < config_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };

@@ -50,6 +50,8 @@ public:
         CHECK(directories_ != nullptr, "the log directories are open");
         return *directories_;
     }
+    /// The paths of those on a file system that ignores case. `serve` finds them.
+    [[nodiscard]] const std::set<std::string>& ignoring_case() const { return ignoring_case_; }
     [[nodiscard]] IncarnationFiles& incarnation() { return incarnation_; }
     /// The log directory that holds the metadata log.
     [[nodiscard]] std::string metadata_directory() const;
@@ -70,6 +72,7 @@ private:
     std::unique_ptr<LogDirectories> directories_;
     IncarnationFiles incarnation_;
     std::set<std::string> lost_directories_;
+    std::set<std::string> ignoring_case_;
     bool stores_open_ = false;
     bool finishing_recovery_ = false;
 };

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/uuid.h"
+#include "metadata/name_case.h"
 
 namespace ottla::node {
 
@@ -82,6 +83,8 @@ Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> l
     CHECK(config_.is_broker && incarnation_id_ == Uuid(), "a broker process has one incarnation");
     auto request = broker_registration(config_, *quorum_.image(), std::move(listeners));
     request.log_dirs = storage_.directories().directory_ids();
+    if (!storage_.ignoring_case().empty())
+        request.features.push_back({std::string(metadata::kIgnoresCaseFeature), 0, 1});
     request.incarnation_id = incarnation_id_ = random_id(lifecycle_.runtime());
     const BrokerEpoch clean = storage_.directories().previous_broker_epoch();
     const BrokerEpoch previous = lacks_logs ? BrokerEpoch{-1}

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/java_text.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
 #include "metadata/directory_ids.h"
+#include "metadata/name_case.h"
 #include "node/partitions/lost_replicas.h"
 
 namespace ottla::node {
@@ -55,13 +57,46 @@ void LogPlacement::count_removal(const std::string& path) {
     --count;
 }
 
+TopicPartition LogPlacement::folder_of(TopicPartition name) const {
+    if (!ignoring_case_.empty()) name.topic = ascii_lower(name.topic);
+    return name;
+}
+
+metadata::TopicPtr LogPlacement::find_case_variant(const metadata::MetadataImage& image,
+                                                   const TopicPartition& name,
+                                                   const PartitionInventory& inventory) const {
+    if (ignoring_case_.empty()) return nullptr;
+    // Its directory does not matter, because it may be moving.
+    for (const metadata::TopicPtr& variant : metadata::case_variants(image, name.topic)) {
+        const broker::PartitionKey key{variant->id, name.partition};
+        if ((hosted_.contains(key) && !without_folder_.contains(key)) ||
+            inventory.has_log({variant->name, name.partition}))
+            return variant;
+    }
+    return nullptr;
+}
+
 std::string LogPlacement::place(const metadata::MetadataImage& image,
                                 const metadata::Partition& partition,
-                                const FileWork& work) {
-    std::string path = work.found ? work.found->log_dir : choose_directory(image, partition);
+                                const FileWork& work,
+                                const PartitionInventory& inventory,
+                                RoleChange& role) {
+    const metadata::TopicPtr variant =
+        work.found ? nullptr : find_case_variant(image, work.name, inventory);
+    std::string path =
+        work.found ? work.found->log_dir : choose_directory(image, partition, variant != nullptr);
     const auto former = former_.extract(work.key);
     if (!former.empty() && !work.found) path = former.mapped();
     host(work.key, path);
+    if (variant && ignoring_case_.contains(path)) {
+        without_folder_.insert(work.key);
+        role.is_offline = role.must_report_offline = true;
+        log_.write(LogLevel::error,
+                   fmt::format("{0}-{1} is offline on this broker: {2} is on a file system that "
+                               "ignores case, so it would share the folder of {3}-{1}. Reassign or "
+                               "delete topic {0}",
+                               work.name.topic, work.name.partition.value(), path, variant->name));
+    }
     return path;
 }
 
@@ -89,6 +124,7 @@ std::optional<std::string> LogPlacement::remove(const broker::PartitionKey& key)
     auto removed = hosted_.extract(key);
     if (removed.empty()) return std::nullopt;
     count_removal(removed.mapped());
+    without_folder_.erase(key);
     if (directories_.size() + failed_.size() > 1) former_.insert_or_assign(key, removed.mapped());
     return std::move(removed.mapped());
 }
@@ -150,7 +186,8 @@ Result<std::string> LogPlacement::check_lost_logs(const metadata::MetadataImage&
 
 /// The directory that the metadata names, else the one with the fewest logs. Cordoned and failed ones come last.
 std::string LogPlacement::choose_directory(const metadata::MetadataImage& image,
-                                           const metadata::Partition& partition) {
+                                           const metadata::Partition& partition,
+                                           bool needs_case) {
     const Uuid wanted = partition.directory_of(config_.id);
     const metadata::Broker* self = image.broker(config_.id);
     const auto burden = [&](const storage::ServedDirectory& directory) {
@@ -159,7 +196,8 @@ std::string LogPlacement::choose_directory(const metadata::MetadataImage& image,
             avoided_.contains(directory.directory_id) ||
             (self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0);
         return std::tuple{has_failed, is_only_for_metadata(config_.settings, directory.path),
-                          cordoned, logs_in_directory_[directory.path]};
+                          needs_case && ignoring_case_.contains(directory.path), cordoned,
+                          logs_in_directory_[directory.path]};
     };
     const storage::ServedDirectory* chosen = nullptr;
     for (const storage::ServedDirectory& directory : directories_) {

@@ -2,7 +2,8 @@
 // LogPlacement: which log directory has each replica of this broker, and which one gets a new replica.
 //
 // Invariants: a hosted replica is in exactly one directory, and is counted there. A replica that may be in a directory
-// which failed at startup gets no other one in this run.
+// which failed at startup gets no other one in this run. A directory that ignores case gets no new log while this broker
+// has one whose name differs only in case.
 #pragma once
 
 #include <map>
@@ -22,6 +23,9 @@ public:
     LogPlacement(const broker::NodeFacts& config, Logger& log) : config_(config), log_(log) {}
 
     void add_directories(std::vector<storage::ServedDirectory> directories);
+    void set_ignoring_case(std::set<std::string> paths) { ignoring_case_ = std::move(paths); }
+    /// Equal for two logs that could need the same folder.
+    [[nodiscard]] TopicPartition folder_of(TopicPartition name) const;
     /// invalid_argument when the metadata has logs of this node in a directory that is not served, and they
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
     /// With ottla.rebuild.lost.directories, it returns what to wait for instead (lost_replicas.h); empty: nothing.
@@ -35,10 +39,13 @@ public:
     [[nodiscard]] bool is_hosted(const broker::PartitionKey& key) const {
         return hosted_.contains(key);
     }
-    /// Hosts a replica, and returns its directory.
+    /// Hosts a replica, and returns its directory. If that may have the folder of a case variant
+    /// (metadata/name_case.h), the replica is offline.
     std::string place(const metadata::MetadataImage& image,
                       const metadata::Partition& partition,
-                      const FileWork& work);
+                      const FileWork& work,
+                      const PartitionInventory& inventory,
+                      RoleChange& role);
     /// For the first image: hosts a replica as offline if it may be in a failed directory. False: it is not in one.
     bool place_offline(const metadata::Partition& partition,
                        const FileWork& work,
@@ -72,7 +79,12 @@ private:
     /// The failed directory that has this id, or may have it because its own is unknown. Null if none.
     [[nodiscard]] const storage::ServedDirectory* failed_directory(const Uuid& id) const;
     [[nodiscard]] std::string choose_directory(const metadata::MetadataImage& image,
-                                               const metadata::Partition& partition);
+                                               const metadata::Partition& partition,
+                                               bool needs_case);
+    /// A case variant of the topic whose same partition has a log on this broker, or null.
+    [[nodiscard]] metadata::TopicPtr find_case_variant(const metadata::MetadataImage& image,
+                                                       const TopicPartition& name,
+                                                       const PartitionInventory& inventory) const;
     void host(const broker::PartitionKey& key, const std::string& path);
     void count_removal(const std::string& path);
 
@@ -82,6 +94,9 @@ private:
     /// Those that failed at startup; not among `directories_`.
     std::vector<storage::ServedDirectory> failed_;
     std::set<Uuid> avoided_;
+    std::set<std::string> ignoring_case_;
+    /// Hosted, but offline, because a case variant has their folder.
+    std::set<broker::PartitionKey> without_folder_;
     std::map<std::string, size_t> logs_in_directory_;
     /// Those of this broker, with the directory of each.
     std::map<broker::PartitionKey, std::string> hosted_;

@@ -296,7 +296,7 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
 
 void PartitionManager::add_removal(FileWork work, Plan& plan) {
     trash_.on_planned(work);
-    plan.names_in_use.insert(work.name);
+    plan.names_in_use.insert(placement_.folder_of(work.name));
     plan.removals[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
 }
 
@@ -375,14 +375,16 @@ bool PartitionManager::plan_log(const metadata::MetadataImage& image,
         return false;
     }
     withdrawing_.erase(role.key);
-    files.log_dir = placement_.place(image, partition, files);
+    files.log_dir = placement_.place(image, partition, files, inventory_, role);
     role.is_tiered = facts_.object_stores.empty() && is_tiered(image, role.name.topic);
-    role.is_offline = role.must_report_offline = placement_.has_failed_at_startup(files.log_dir);
+    if (placement_.has_failed_at_startup(files.log_dir))
+        role.is_offline = role.must_report_offline = true;
     if (role.is_tiered || role.is_offline) return true;
     inventory_.take_copies(files);
     placement_.note_misplaced(partition, files);
-    const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name) &&
-                         !blocked_.contains({files.log_dir, files.name});
+    const TopicPartition folder = placement_.folder_of(files.name);
+    const bool is_free = turns_.is_free(folder) && !plan.names_in_use.contains(folder) &&
+                         !blocked_.contains({files.log_dir, folder});
     if (is_free && !files.found && !files.restores && files.copies.empty()) {
         role.new_log_in = files.log_dir;
         return true;
@@ -418,8 +420,10 @@ Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
         }
         const auto waits = std::ranges::partition(works, [this](const FileWork& work) {
             if (work.is_deferred) return false;
-            return work.found || (!work.restores && turns_.is_free(work.name) &&
-                                  !blocked_.contains({work.log_dir, work.name}));
+            if (work.found) return true;
+            const TopicPartition folder = placement_.folder_of(work.name);
+            return !work.restores && turns_.is_free(folder) &&
+                   !blocked_.contains({work.log_dir, folder});
         });
         if (!waits.empty()) {
             later[owner].assign(std::make_move_iterator(waits.begin()),
@@ -451,7 +455,7 @@ void PartitionManager::work_behind(FilesByShard works) {
     for (auto& [owner, some] : works) {
         std::vector<TopicPartition> names;
         for (const FileWork& work : some) {
-            names.push_back(work.name);
+            names.push_back(placement_.folder_of(work.name));
             if (work.keep_as || work.restores) names.push_back(name_in_trash(work));
         }
         const NameTurns::Ticket ticket = turns_.join(std::move(names));
@@ -476,13 +480,13 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     TimeSlice slice(control_.runtime());
     for (FileWork& work : works) {
         if (slice.is_over()) co_await slice.yield();
-        work.is_blocked = blocked_.contains({work.log_dir, work.name});
+        work.is_blocked = blocked_.contains({work.log_dir, placement_.folder_of(work.name)});
         trash_.on_start(work);
     }
     works = co_await work_on(owner, std::move(works));
     for (FileWork& work : works) {
         if (slice.is_over()) co_await slice.yield();
-        if (work.is_blocked) blocked_.emplace(work.log_dir, work.name);
+        if (work.is_blocked) blocked_.emplace(work.log_dir, placement_.folder_of(work.name));
         if (work.restores && work.is_unusable && image_ && placement_.is_hosted(work.key)) {
             const metadata::Partition* const partition = partition_in(*image_, work.key);
             if (partition != nullptr &&
