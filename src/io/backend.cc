@@ -86,8 +86,8 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
         shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
                                  shard == shards.front() ? options.warn : nullptr);
     }
-    files->mapped().set_closer([this](ChargedDescriptor descriptor) {
-        close_on(threads->bulk(), shards.front()->home, std::move(descriptor));
+    files->mapped().set_closer([this](dev_t device, ChargedDescriptor descriptor) {
+        close_on(threads->bulk(device), shards.front()->home, std::move(descriptor));
     });
     if (options.is_broker) start_workers();
 }

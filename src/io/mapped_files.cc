@@ -80,7 +80,7 @@ public:
     MappedRange& operator=(const MappedRange&) = delete;
     ~MappedRange() {
         std::optional<ChargedDescriptor> last = leave_file();
-        if (last && owner_->closer_) owner_->closer_(*std::move(last));
+        if (last && owner_->closer_) owner_->closer_(identity_.first, *std::move(last));
     }
 
     /// Lists `range` among those of its file. The result keeps it alive.

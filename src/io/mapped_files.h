@@ -40,6 +40,8 @@ class MappedRange;
 
 class MappedFiles : public std::enable_shared_from_this<MappedFiles> {
 public:
+    using Closer = std::function<void(dev_t, ChargedDescriptor)>;
+
     explicit MappedFiles(size_t max_files)
         : max_files_(max_files), budget_(std::make_shared<DescriptorBudget>(max_files)) {}
     MappedFiles(const MappedFiles&) = delete;
@@ -48,7 +50,7 @@ public:
 
     /// Takes the descriptor of a file whose last range was dropped unsent, because closing it may block. It is set
     /// while no shard runs.
-    void set_closer(std::function<void(ChargedDescriptor)> closer) { closer_ = std::move(closer); }
+    void set_closer(Closer closer) { closer_ = std::move(closer); }
 
     /// Nothing if the budget or the kernel does not allow it, or the file has lost its name.
     std::optional<Buffer> map(int descriptor,
@@ -78,7 +80,7 @@ private:
 
     const size_t max_files_;
     const std::shared_ptr<DescriptorBudget> budget_;
-    std::function<void(ChargedDescriptor)> closer_;
+    Closer closer_;
     std::atomic<uint64_t> copied_bytes_{0};
     std::mutex mutex_;
     std::map<FileIdentity, OpenFile> files_;
