@@ -52,6 +52,13 @@ class NameCase(unittest.TestCase):
             if how:
                 node.restart(how)
 
+    def move_without_the_second_folder(self, broker):
+        moved = pathlib.Path(self.disk, "data")
+        shutil.copytree(broker.data, moved, ignore=shutil.ignore_patterns("Orders-0"), copy_function=shutil.copyfile)
+        broker.data = str(moved)
+        broker.start()
+        broker.wait_for_log("Orders-0 is offline on this broker")
+
     def test_both_names_work_where_case_counts(self):
         broker = self.broker()
         fill(broker, "orders", "Orders")
@@ -125,14 +132,22 @@ class NameCase(unittest.TestCase):
         broker = self.broker()
         fill(broker, "orders", "Orders")
         broker.stop()
-        moved = pathlib.Path(self.disk, "data")
-        shutil.copytree(broker.data, moved, ignore=shutil.ignore_patterns("Orders-0"), copy_function=shutil.copyfile)
-        broker.data = str(moved)
-        broker.start()
-        broker.wait_for_log("Orders-0 is offline on this broker")
+        self.move_without_the_second_folder(broker)
         self.expect_intact(broker, "orders")
         cli(broker, "topic", "delete", "Orders")
         self.expect_intact(broker, "orders")
+
+    def test_a_crashed_node_starts_although_its_journals_have_both_in_one_folder(self):
+        broker = self.broker()
+        fill(broker, "orders", "Orders")
+        wait_until(pathlib.Path(broker.data, "orders-0").exists)
+        broker.kill()
+        self.move_without_the_second_folder(broker)
+        self.expect_intact(broker, "orders")
+        # The second one has kept its records, and gets the folder once that is free.
+        cli(broker, "topic", "delete", "orders")
+        broker.restart("stop")
+        self.expect_intact(broker, "Orders")
 
     def test_a_restore_of_both_is_refused(self):
         store = self.enterContext(tempfile.TemporaryDirectory())

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "records/batch.h"
+#include "storage/directory/case_probe.h"
 #include "storage/directory/kept_folder.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/atomic_file.h"
@@ -65,10 +66,25 @@ Task<Status> LogReplay::prepare() {
             ErrorCode::corrupt,
             path_ + ": the journal has records for this log, but its directory is missing");
     }
-    if (!exists) CO_TRY_STATUS(co_await files_.make_directory(path_));
+    if (!exists) CO_TRY_STATUS(co_await make_folder());
     has_written_metadata_ = true;
     const Buffer text = Buffer::copy_of(partition_metadata_text(identity.topic_id));
     co_return co_await files_.put(join_path(path_, kPartitionMetadataFile), text);
+}
+
+/// Where the file system ignores case, releases up to 0.5.0 let `Orders` write into the folder of
+/// `orders`. What the journal has of such a log is set aside.
+Task<Status> LogReplay::make_folder() {
+    const Status made = co_await files_.make_directory(path_);
+    if (made || made.error().code != ErrorCode::already_exists) co_return made;
+    const bool is_shared = co_await ignores_case(files_, context_.directory);
+    if (!is_shared) co_return made;
+    const JournaledLog::Identity& identity = plan_.log().identity();
+    path_ =
+        kept_path({identity.name, identity.topic_id, KeepReason::unexplained, context_.directory});
+    const Status aside = co_await files_.make_directory(path_);
+    // An earlier replay may have made it.
+    co_return !aside && aside.error().code == ErrorCode::already_exists ? Status() : aside;
 }
 
 Task<Status> LogReplay::finish_deletion() {

@@ -47,6 +47,7 @@ public:
     [[nodiscard]] ReplayedLog result() const;
 
 private:
+    Task<Status> make_folder();
     Task<Status> finish_deletion();
     Task<Status> finish_rename();
     /// The open file of a segment that has at least the bytes up to `needed`. Null: the segment is absent.
@@ -57,7 +58,7 @@ private:
     ReplayContext& context_;
     FileSystem& files_;
     const ReplayPlan plan_;
-    const std::string path_;
+    std::string path_;
     /// Slices of the journal that lie behind each other in one segment, from `unwritten_at_` on.
     Chain unwritten_;
     SegmentPosition unwritten_at_;
