@@ -238,7 +238,9 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     // An upload that timed out counts as finished.
     {"trust-timed-out-upload", {"quorum-tiering"}, {"nor in a finished remote segment"}},
     // The shared commit file reuses the place of entries that their journal has not committed.
-    {"release-uncommitted-pieces", {"storage", "points"}, {kWrongAfterRestart}},
+    {"release-uncommitted-pieces",
+     {"storage", "points"},
+     {kWrongAfterRestart, "had reached group"}},
     // A journal shares entries although earlier ones are neither shared nor durable.
     {"share-after-gap", {}, {}},
     // The shared commit file is used before its name is durable.

@@ -64,6 +64,15 @@ Task<Result<std::vector<PendingPiece>>> recover_shared_pieces(
     if (bytes->text().starts_with(kAcceptedLoss)) co_return std::vector<PendingPiece>();
     Result<SharedContents> contents = parse_shared_file(*bytes);
     if (!contents) co_return shared_file_error(chains.front(), contents.error().detail);
+    // A copy of a running node may have this file from a later moment than a journal.
+    for (const JournalChain& chain : chains) {
+        const uint64_t newest = chain.groups.back().header.sequence;
+        const uint64_t durable = contents->durable_groups[chain.journal_id];
+        if (durable <= newest) continue;
+        co_return shared_file_error(
+            chain, fmt::format("journal {:016x} had reached group {}, but now ends at group {}",
+                               chain.journal_id, durable, newest));
+    }
     // The newest commit may be in the page cache only.
     CO_TRY(const auto file, co_await syncs.files().open(path, {.write = true}));
     CO_TRY_STATUS(co_await syncs.write_synced(*file, contents->newest_position, contents->newest,

@@ -80,20 +80,26 @@ Result<SharedContents> parse_shared_file(const Buffer& file) {
     if (commits.empty()) return contents;
     contents.newest = commits.rbegin()->second;
     contents.newest_position = static_cast<uint64_t>(contents.newest.data() - file.data());
-    auto expected = load_be<uint64_t>(contents.newest.data() + 24);
-    for (auto at = commits.lower_bound(expected); at != commits.end(); ++at, ++expected) {
-        const auto& [sequence, commit] = *at;
-        if (sequence != expected) {
+    const auto oldest_needed = load_be<uint64_t>(contents.newest.data() + 24);
+    uint64_t expected = oldest_needed;
+    for (const auto& [sequence, commit] : commits) {
+        const bool is_needed = sequence >= oldest_needed;
+        if (is_needed && sequence != expected) {
             return fail(ErrorCode::corrupt,
                         fmt::format("commit {} is corrupt, although the later commit {} exists",
                                     expected, sequence));
         }
+        if (is_needed) ++expected;
         for (size_t position = kSharedHeaderBytes; position < commit.size();) {
             std::optional<PendingPiece> piece = parse_pending_piece(commit, position);
             if (!piece)
                 return fail(ErrorCode::corrupt, fmt::format("commit {} is malformed", sequence));
             position += piece->bytes.size();
-            contents.pieces.push_back(*std::move(piece));
+            if (is_needed) {
+                contents.pieces.push_back(*std::move(piece));
+            } else {
+                contents.durable_groups[piece->header.journal_id] = piece->header.group;
+            }
         }
     }
     return contents;

@@ -19,6 +19,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -43,6 +44,8 @@ Buffer encode_shared_commit(const SharedCommitHeader& header, const Chain& piece
 struct SharedContents {
     /// Of the commits that are needed, in order.
     std::vector<PendingPiece> pieces;
+    /// By journal id: the newest group in a commit that is no longer needed, which the journal therefore has.
+    std::map<uint64_t, uint64_t> durable_groups;
     /// The newest commit; empty if there is none.
     Buffer newest;
     uint64_t newest_position = 0;

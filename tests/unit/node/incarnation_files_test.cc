@@ -106,6 +106,13 @@ TEST_F(EligibleReplica, DoesNotLeadFromACorruptDirectoryThatWasClosedOffline) {
     EXPECT_FALSE(leads_after_a_start());
 }
 
+TEST_F(EligibleReplica, DoesNotLeadFromACopyOfItsDirectory) {
+    lose_both();
+    // The copy has the same bytes, but another modification time.
+    disk(1).put("/data/meta.properties", disk(1).contents("/data/meta.properties").value_or(""));
+    EXPECT_FALSE(leads_after_a_start());
+}
+
 TEST_F(EligibleReplica, DoesNotLeadAfterTheOperatorGaveUpItsJournal) {
     lose_both({}, 12s);
     remove_files("/data/ottla-journal/journal-");

@@ -110,6 +110,26 @@ TEST(SharedCommits, SurviveAPowerCutAtAnyMomentAlsoAfterTheRingHasWrapped) {
     }
 }
 
+TEST(SharedCommits, AJournalThatWasCopiedBeforeThemIsRefused) {
+    Sharing sharing(3);
+    sharing.write(1000);
+    sim::SimDisk& disk = sharing.bench.disk();
+    std::map<std::string, std::string> journals;
+    for (const std::string& path : disk.files()) {
+        if (path.contains("/journal-")) journals[path] = disk.contents(path).value_or("");
+    }
+    sharing.write(10);
+    sharing.run_for(300ms);
+    // Only this shard goes on, so no needed commit tells of the others.
+    sharing.logs.resize(1);
+    sharing.write(300);
+    sharing.crash();
+    for (const auto& [path, content] : journals) {
+        if (!path.contains("/journal-0")) disk.put(path, content);
+    }
+    EXPECT_TRUE(sharing.start_error().contains("had reached group"));
+}
+
 TEST(SharedCommits, AfterARefusedOneTheJournalsCommitWithoutDelay) {
     Sharing sharing(3);
     sharing.write(1000);
