@@ -72,7 +72,7 @@ class Habits(unittest.TestCase):
         broker = self.node(*overrides)
         broker.start()
         with contextlib.closing(Wire(broker.port)) as wire:
-            wire.create_topic("t", 1)
+            wire.create_topic("t", 1, {"retention.ms": "-1"})
             wire.create_topic(topic, 1)
         write(broker, range(20))
         broker.restart("stop")
