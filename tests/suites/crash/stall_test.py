@@ -141,6 +141,21 @@ class StalledDisk(unittest.TestCase):
                 self.assert_fetched(wire.fetch("kept", partition, 0), 0)
         deleted.result()
 
+    def test_the_last_reader_of_a_removed_segment_leaves(self):
+        """The last close of a file without a name frees its blocks."""
+        self.broker.overrides += ["log.retention.check.interval.ms=100", "socket.send.buffer.bytes=65536"]
+        self.restart()
+        wire, reader = self.connect(), self.connect()
+        self.assert_fetched(wire.fetch(self.stalling, 0, 0, limit=8 * disks.MEBIBYTE), 0)  # This verifies the records.
+        fetch = struct.pack(">iiiibi", -1, 0, 1, 8 * disks.MEBIBYTE, 0, 1) + text(self.stalling)
+        reader.send(1, 6, fetch + struct.pack(">iiqqi", 1, 0, 0, -1, 8 * disks.MEBIBYTE))
+        reader.take(1000)
+        self.assertEqual(wire.delete_records(self.stalling, 0, LARGE_BATCHES * LARGE.count)[0], 0)
+        wait_until(lambda: not (self.data / f"{self.stalling}-0/{0:020}.log").exists())
+        with self.stalled():
+            reader.close()
+            self.assert_healthy_directory_serves()
+
     def check_cached_fetches(self):
         """A shard copies the first of these itself. The second is sent from the page cache once it was verified."""
         fetches = [(self.connect(), 0, 1000), (self.connect(), 10 * LARGE.count, disks.MEBIBYTE)]
