@@ -92,7 +92,7 @@ replication::Partition* ReplicaFetcher::find(const PartitionKey& key) const {
 }
 
 Task<> ReplicaFetcher::take(FetchResponse response) {
-    std::vector<Task<Status>> queued;
+    std::map<std::string, std::vector<Queued>> queued;
     std::vector<Parting> partings;
     for (auto& topic : response.responses) {
         for (Data& data : topic.partitions) {
@@ -100,13 +100,19 @@ Task<> ReplicaFetcher::take(FetchResponse response) {
             const bool parts = data.error_code == 0 && data.diverging_epoch.end_offset >= 0;
             const ReplicaSession::Position* const asked = session_.requested(key);
             const size_t bytes = data.records && !parts ? data.records->size() : 0;
-            replication::Partition* const partition = bytes > 0 ? find(key) : nullptr;
+            replication::Partition* const partition =
+                bytes > 0 && asked != nullptr ? find(key) : nullptr;
+            if (partition != nullptr && hold_back(key, partition->log().log_dir())) {
+                // It was idle when the others were queued, and gets these records again after them.
+                news_.insert(key);
+                continue;
+            }
             if (partition != nullptr && !partition->log().admission().try_enter(bytes)) {
-                queued.push_back(take_when_admitted(partition->log().admission(), key, data));
+                queued[partition->log().log_dir()].push_back({key, *asked, std::move(data)});
                 continue;
             }
             if (!parts || asked == nullptr) {
-                take_one(key, data);
+                take_one(key, asked, data);
                 continue;
             }
             const storage::EpochEnd leaders{LeaderEpoch{data.diverging_epoch.epoch},
@@ -116,23 +122,48 @@ Task<> ReplicaFetcher::take(FetchResponse response) {
         }
     }
     if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
-    if (!queued.empty()) (void)co_await when_all(runtime_, std::move(queued));
     if (!restarts_.empty()) runtime_.spawn(begin_anew(std::exchange(restarts_, {})));
     session_.take_response(response);
+    for (auto& [log_dir, ones] : queued) {
+        Task<> taking = take_queued(log_dir, std::move(ones));
+        if (has_one_directory_) {
+            co_await std::move(taking);
+        } else {
+            runtime_.spawn(std::move(taking));
+        }
+    }
+}
+
+Task<> ReplicaFetcher::take_queued(std::string log_dir, std::vector<Queued> queued) {
+    const Gate::Pass inside = inside_.enter();
+    if (!inside) co_return;
+    const auto [held, is_new] = held_back_.try_emplace(log_dir);
+    CHECK(is_new, "one response at a time waits for a journal");
+    std::vector<Task<Status>> waits;
+    for (Queued& one : queued) {
+        held->second.insert(one.key);
+        news_.insert(one.key);
+        waits.push_back(take_when_admitted(one));
+    }
+    (void)co_await when_all(runtime_, std::move(waits));
+    if (!restarts_.empty()) runtime_.spawn(begin_anew(std::exchange(restarts_, {})));
+    const auto released = held_back_.extract(held);
+    for (const PartitionKey& key : released.mapped()) moved(key);
 }
 
 /// Each leader gets the share of one principal. To the partition, the response has only arrived later.
-Task<Status> ReplicaFetcher::take_when_admitted(storage::JournalAdmission& admission,
-                                                PartitionKey key,
-                                                Data& data) {
+Task<Status> ReplicaFetcher::take_when_admitted(Queued& one) {
+    replication::Partition* const partition = find(one.key);
+    if (partition == nullptr) co_return Status();
     FairAccount account{.client = {.principal = static_cast<uint64_t>(leader_.value())}};
-    co_await admission.wait(account, data.records->size());
-    if (!is_closing_) take_one(key, data);
+    co_await partition->log().admission().wait(account, one.data.records->size());
+    if (!is_closing_) take_one(one.key, &one.requested, one.data);
     co_return Status();
 }
 
-void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
-    const ReplicaSession::Position* const asked = session_.requested(key);
+void ReplicaFetcher::take_one(const PartitionKey& key,
+                              const ReplicaSession::Position* asked,
+                              Data& data) {
     replication::Partition* const partition = find(key);
     const bool is_current = asked != nullptr && partition != nullptr && followed_.contains(key) &&
                             partition->leadership().epoch == asked->current_epoch;

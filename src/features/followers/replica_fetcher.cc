@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "config/descriptors.h"
 #include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "features/followers/replicas.h"
@@ -49,6 +50,7 @@ ReplicaFetcher::ReplicaFetcher(const Services& services, Replicas& replicas, Bro
       controller_(services.controller),
       replicas_(replicas),
       leader_(leader),
+      has_one_directory_(log_directory_count(services.node.settings) == 1),
       changed_(services.ports.runtime),
       connections_(services.ports, connection_options(services), changed_),
       inside_(services.ports.runtime) {}
@@ -156,7 +158,8 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
     replication::Partition* partition = rests ? nullptr : find(key);
     const bool is_early = partition != nullptr && !replicas_.may_follow(partition->log().log_dir());
     if (is_early) partition = nullptr;
-    if (partition != nullptr && partition->may_fetch()) {
+    if (partition != nullptr && partition->may_fetch() &&
+        !hold_back(key, partition->log().log_dir())) {
         const Duration pause = std::min<Duration>(replicas_.pause_of(*partition), 1s);
         if (pause > Duration{}) return rest_until(key, runtime_.now() + pause);
         if (!waits_for_repair(key, *partition)) session_.wants(key, partition->position());
@@ -165,6 +168,12 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
     session_.rests(key);
     if (partition == nullptr || partition->log().is_offline()) return;
     (replicas_.is_on_slow_disk(*partition) ? slow_ : pending_).insert(key);
+}
+
+bool ReplicaFetcher::hold_back(const PartitionKey& key, const std::string& log_dir) {
+    if (const auto own = held_back_.find(log_dir); own != held_back_.end()) own->second.insert(key);
+    // The log may have moved since its records were queued.
+    return std::ranges::any_of(held_back_, [&key](const auto& one) { return one.second.contains(key); });
 }
 
 Task<> ReplicaFetcher::run() {

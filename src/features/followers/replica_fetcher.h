@@ -11,8 +11,10 @@
 // over on a spare connection (fetch_connections.h).
 // Below the leader's high watermark nobody waits for an acknowledgement: there fetches and syncs overlap.
 //
-// A partition that the leader refuses rests, longer and longer, and holds up no other. Memory: one answer
-// (replica.fetch.response.max.bytes, or one batch). Belongs to the shard; close it before it dies.
+// Records that have to wait for their journal hold up the partitions of that log directory, and no others.
+//
+// A partition that the leader refuses rests, longer and longer, and holds up no other. Memory: one answer for each log
+// directory (replica.fetch.response.max.bytes, or one batch). Belongs to the shard; close it before it dies.
 #pragma once
 
 #include <map>
@@ -85,6 +87,12 @@ private:
     };
     using Answer = Result<protocol::FetchResponse>;
     using Data = protocol::FetchResponse::PartitionData;
+    /// Fetched records that wait for their journal.
+    struct Queued {
+        PartitionKey key;
+        ReplicaSession::Position requested;
+        Data data;
+    };
 
     Task<> run();
     Task<> wait_for_news(Instant until);
@@ -92,6 +100,8 @@ private:
     /// The partition no longer waits for its disk.
     void end_pending(const PartitionKey& key);
     void look_at(const PartitionKey& key);
+    /// True if the partition is not to be fetched until queued records are appended. It is looked at again then.
+    bool hold_back(const PartitionKey& key, const std::string& log_dir);
     [[nodiscard]] Instant next_end_of_rest() const;
 
     Task<Status> connect();
@@ -108,10 +118,10 @@ private:
 
     // replica_answers.cc
     Task<> take(protocol::FetchResponse response);
-    Task<Status> take_when_admitted(storage::JournalAdmission& admission,
-                                    PartitionKey key,
-                                    Data& data);
-    void take_one(const PartitionKey& key, Data& data);
+    Task<> take_queued(std::string log_dir, std::vector<Queued> queued);
+    Task<Status> take_when_admitted(Queued& one);
+    /// `asked` is null if the partition was not in the request.
+    void take_one(const PartitionKey& key, const ReplicaSession::Position* asked, Data& data);
     /// False if the records do not continue the log.
     bool take_records(const PartitionKey& key, replication::Partition& partition, Data& data);
     /// Whether `records`, fetched from `from`, may be appended. If not, the log is replicated again.
@@ -155,6 +165,7 @@ private:
     ControllerClient& controller_;
     Replicas& replicas_;
     const BrokerId leader_;
+    const bool has_one_directory_;
     std::map<PartitionKey, Followed> followed_;
     /// To be looked at before the next request.
     std::set<PartitionKey> news_;
@@ -163,6 +174,8 @@ private:
     Instant patience_;  ///< with those
     /// These wait for a slow disk, so no other partition waits for their syncs.
     std::set<PartitionKey> slow_;
+    /// For each log directory that has queued records: their partitions, and those that were held back since.
+    std::map<std::string, std::set<PartitionKey>> held_back_;
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;
     /// These lack segments, and their LeaderCheck is not over.

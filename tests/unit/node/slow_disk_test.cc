@@ -102,6 +102,35 @@ TEST_F(SlowDisk, DoesNotDelayTheOtherDiskOfItsFollowerWhileItIsNeeded) {
     EXPECT_EQ(state("healthy").isr_nodes.size(), 3U);
 }
 
+TEST_F(SlowDisk, DoesNotDelayTheOtherDiskWhileFetchedRecordsWaitForItsJournal) {
+    ASSERT_TRUE(settings_.set("log.dirs", "/data,/second", Settings::Source::file));
+    ASSERT_TRUE(settings_.set("ottla.commit.window.bytes", "16384", Settings::Source::file));
+    boot_all();
+    // The directories take turns, so these are on the first one.
+    const std::vector<std::string> slow{"t", "u", "v", "w", "x", "y", "z"};
+    for (const std::string& topic : slow) {
+        create(topic, {1, 2, kObserver}, {{"min.insync.replicas", "3"}});
+        create("healthy-" + topic, {1, 2, kObserver});
+    }
+    keep_writing(3s);
+    disk(kObserver).faults.slow_under = "/data";
+    keep_writing(6s);
+    ASSERT_EQ(lines_with("is slow: its replicas leave"), 1);
+    for (int round = 0; round < 5; ++round) {
+        for (const std::string& topic : slow) {
+            auto request = produce_request(9, topic, {}, 0, batch_of({std::string(100'000, 'a')}));
+            request.acks = 1;
+            (void)ask_node(1, 9, request);
+            const Duration began = world_.now();
+            ASSERT_EQ(write(1, "healthy-" + topic, {"a"}), 0);
+            EXPECT_LT(world_.now() - began, 30ms) << topic;
+        }
+        // All three replicas have the queued records when this is acknowledged.
+        for (const std::string& topic : slow) ASSERT_EQ(write(1, topic, {"a"}), 0);
+    }
+    EXPECT_EQ(state("healthy-z").isr_nodes.size(), 3U);
+}
+
 TEST_F(SlowDisk, StaysOutThroughAnElectionOfTheController) {
     start();
     const int32_t active = quorum().leader_id;
