@@ -13,6 +13,7 @@ request
       topic_id   uuid
       partitions [PartitionData]
         partition_index int32
+  ottla_is_disk_full bool tag 20000  # the replicas are intact, so a leader hands over before it goes offline (ADR 280)
 
 response
   throttle_time_ms int32

@@ -37,6 +37,10 @@ request
     id                uuid
     slow_commit_ms    int32  # the typical commit while the disk counts as slow; otherwise 0
     slowest_commit_ms int32  # what the controller compares (src/node/membership/disk_speed.h), rounded up; 0 without recent commits
+  ottla_hands_over         bool tag 20006  # the broker takes part in handovers (ADR 280)
+  ottla_handover_reports   [OttlaHandoverReport] tag 20007
+    id         int64
+    successors [int32]  # the replicas that have every record which the leader has acknowledged by itself
 
 response
   throttle_time_ms int32
@@ -45,3 +49,12 @@ response
   is_fenced        bool = true
   should_shut_down bool
   ottla_is_standby bool tag 20000  # with NOT_CONTROLLER: this controller wants heartbeats all the same
+  ottla_handovers  OttlaHandovers tag 20001  # for a broker that takes part in them
+    last_id      int64  # the newest id so far; the upper half of an id is the controller's epoch. 0: no information
+    metadata_end int64  # the handovers that are not listed have ended before this offset
+    is_pending   bool   # there is a handover, listed or not, so the controller wants the next heartbeat soon
+    partitions   [OttlaHandover]
+      id           int64
+      topic_id     uuid
+      partition    int32
+      leader_epoch int32
