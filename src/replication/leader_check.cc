@@ -6,8 +6,9 @@
 namespace ottla::replication {
 
 void LeaderCheck::begin(LeaderEpoch epoch, Offset from) {
-    if (epoch == epoch_) return;
+    if (epoch == epoch_ && (verdict_ != Verdict::incomplete || from <= from_)) return;
     epoch_ = epoch;
+    from_ = from;
     next_ = from;
     verdict_ = Verdict::unknown;
 }

@@ -6,8 +6,8 @@
 // With fewer than two other replicas in sync, the follower reads on to the high watermark, which verifies the
 // checksums of what will be the only copy.
 //
-// Invariant: a verdict holds for one leader epoch. Unless it is `incomplete`, the follower does not replicate, so it
-// cannot join the ISR.
+// Invariant: a verdict holds for one leader epoch. Unless it is `incomplete`, a follower outside the ISR does not
+// replicate, so it cannot join.
 // pure
 #pragma once
 
@@ -26,7 +26,7 @@ public:
         incomplete,
     };
 
-    /// Starts over at `from`, unless the check of this epoch has begun.
+    /// Starts over at `from`, unless the check of this epoch has begun. One that failed at an earlier offset is repeated.
     void begin(LeaderEpoch epoch, Offset from);
     [[nodiscard]] Verdict verdict() const { return verdict_; }
     [[nodiscard]] bool is_over() const {
@@ -45,6 +45,7 @@ public:
 
 private:
     LeaderEpoch epoch_ = kNoLeaderEpoch;
+    Offset from_{0};
     Offset next_{0};
     Verdict verdict_ = Verdict::unknown;
 };

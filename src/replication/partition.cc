@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "replication/remote_gap.h"
 #include "storage/segment/producer_state.h"
 #include "storage/state/producer_batches.h"
 
@@ -28,6 +29,7 @@ Partition::Partition(Runtime& runtime,
 }
 
 void Partition::apply(const Leadership& leadership, PartitionConfig config) {
+    const bool led_tiered_log = replicas_.is_leading() && config_.log.tiering.is_enabled;
     config_ = std::move(config);
     log_.configure(config_.log);
     if (surroundings_.terms.faults.planted("apply-min-isr-first") && replicas_.is_leading()) lead();
@@ -40,7 +42,10 @@ void Partition::apply(const Leadership& leadership, PartitionConfig config) {
         lead();
     }
     if (is_other) watches_.stir();
+    if (has_remote_gap(log_) && (led_tiered_log || leadership.replicas.size() == 1))
+        (void)advance_log_start(log_.local_log_start());
     tell_link(&ReplicaLink::role_changed);
+    if (has_remote_gap(log_)) tell_link(&ReplicaLink::follower_moved);
 }
 
 void Partition::apply_brokers(const ActiveBrokersPtr& active) {

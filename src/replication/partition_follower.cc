@@ -7,6 +7,7 @@
 
 #include "replication/last_batch.h"
 #include "replication/partition.h"
+#include "replication/remote_gap.h"
 
 namespace ottla::replication {
 
@@ -37,7 +38,8 @@ FollowerPosition Partition::position() const {
     const Offset end = log_.log_end();
     // The last record's: an epoch without any says nothing about where the logs part.
     const LeaderEpoch last = end > log_.log_start() ? log_.epoch_at(end - 1) : kNoLeaderEpoch;
-    return {end, last, leadership_.epoch, log_.log_start()};
+    const Offset start = has_remote_gap(log_) ? log_.local_log_start() : log_.log_start();
+    return {end, last, leadership_.epoch, start};
 }
 
 Status Partition::check_follower(LeaderEpoch epoch) const {

@@ -6,6 +6,7 @@
 
 #include "replication/empty_batches.h"
 #include "replication/partition.h"
+#include "replication/remote_gap.h"
 #include "storage/load/missing_records.h"
 
 namespace ottla::replication {
@@ -88,6 +89,7 @@ Task<Result<storage::CommittedSlice>> Partition::skip_empty_batches(FetchAsk par
 Task<Result<storage::CommittedSlice>> Partition::read_remote(FetchAsk ask, Offset upper) {
     const Instant deadline = runtime_.now() + kRemoteReadTimeout;
     while (ask.from >= log_.log_start()) {
+        if (has_remote_gap(log_)) co_return fail(ErrorCode::kafka_storage_error);
         CHECK(surroundings_.remote != nullptr,
               "a log has a remote part only on a node with a store");
         auto slice = surroundings_.remote->read(
@@ -175,14 +177,21 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         // A follower could not get past them, and must not drop its own copy for this one (leader_check.h).
         const auto missing = is_follower ? storage::missing_records(log_) : std::nullopt;
         if (missing && ask.from < missing->end) return {.error = ErrorCode::kafka_storage_error};
+        // Who does not tell where its log starts has lost its place, and nothing before `from` yet.
+        const bool has_place = is_follower && ask.replica_log_start != kNoOffset;
+        if (has_remote_gap(log_) && ask.from < log_.local_log_start()) {
+            // Such a follower cannot catch up, so the leader must not wait for its records.
+            const FollowerReport report{ask.replica, ask.replica_epoch, ask.from,
+                                        log_.local_log_start()};
+            if (has_place) act(replicas_.follower_fetched(report, log_.log_end(), runtime_.now()));
+            return {.error = ErrorCode::kafka_storage_error};
+        }
         if (is_follower && ask.from < log_.local_log_start())
             return {.error = ErrorCode::offset_moved_to_tiered_storage,
                     .high_watermark = high_watermark(),
                     .log_start = log_.log_start()};
         const FollowerReport report{ask.replica, ask.replica_epoch, ask.from,
                                     ask.replica_log_start};
-        // Who does not tell where its log starts has lost its place, and nothing before `from` yet.
-        const bool has_place = is_follower && ask.replica_log_start != kNoOffset;
         // Nobody joins the ISR with records that were deleted here: as leader it would serve them again.
         const bool is_report =
             has_place && (ask.replica_log_start >= log_.log_start() ||
@@ -306,6 +315,7 @@ Task<Result<std::optional<storage::TimestampedOffset>>> Partition::search_both_t
     WallTime at, Instant deadline) {
     while (true) {
         const Offset local_start = log_.local_log_start();
+        if (has_remote_gap(log_)) co_return fail(ErrorCode::kafka_storage_error);
         if (log_.has_remote_part()) {
             const std::shared_ptr<const RemoteSearch> search =
                 surroundings_.remote->search(*this, at);

@@ -16,8 +16,24 @@ constexpr Duration kLeaderPatience = std::chrono::milliseconds(500);
 /// So often a damaged leader gives way without a pause: it may not know its producers' last batches. Not for ever,
 /// because its successor may be damaged too.
 constexpr int64_t kQuickReturns = 3;
+/// Followers with a remote gap decide this far apart, so that each sees whether the one before it has left the ISR.
+constexpr Duration kGapStagger = std::chrono::seconds(1);
 
 }  // namespace
+
+bool Repair::waits_for_other_followers(const metadata::Partition& partition,
+                                       BrokerId self,
+                                       int32_t min_in_sync,
+                                       Instant now) const {
+    if (!gap_since_ || damage_ || full_since_ || partition.leader == self ||
+        !partition.in_isr(self))
+        return false;
+    const auto earlier = std::ranges::count_if(
+        partition.isr, [&](BrokerId one) { return one < self && one != partition.leader; });
+    const bool is_needed = std::ssize(partition.isr) <= std::max(min_in_sync, 2);
+    return now - *gap_since_ < earlier * kGapStagger ||
+           (is_needed && partition.isr.size() < partition.replicas.size());
+}
 
 Repair::Step Repair::next(const metadata::Partition& partition,
                           BrokerId self,
@@ -32,6 +48,7 @@ Repair::Step Repair::next(const metadata::Partition& partition,
     const bool gives_way = full_since_ && has_leader && peers > 0 && peers + slow_peers_ >= min_in_sync;
     if (partition.directory_of(self) != metadata::kLostDirectory) {
         if ((!is_damaged() && !full_since_) || partition.replicas.size() == 1) return Step::done;
+        if (waits_for_other_followers(partition, self, min_in_sync, now)) return Step::wait;
         const bool leads = partition.leader == self;
         const bool has_successor = leads && (peers > 0 || !partition.eligible.empty());
         const bool repairs = is_damaged() && (can_copy || can_refill || has_successor);

@@ -15,6 +15,7 @@
 // peers for that only gives up its leadership, also to an eligible replica, which may be unable to copy past the damage.
 // A replica whose segment files are missing does not count its peers, which may have lost the same files. It asks its
 // leader instead (leader_check.h), and is truncated only if the leader has everything that it must copy.
+// The same goes for a remote gap (remote_gap.h). All followers may have one at once, so they leave the ISR in turn.
 // The shell is features/followers/replica_repairs.h.
 // pure
 #pragma once
@@ -42,6 +43,10 @@ public:
     void set_slow_peers(int64_t count) { slow_peers_ = count; }
     /// Told before each `next`: the first offset whose segment file is missing, if any, and what the leader has.
     void set_missing(std::optional<Offset> first, LeaderCheck::Verdict leader);
+    /// Told before each `next`: what is missing is only a remote gap.
+    void set_has_only_gap(bool has, Instant now) {
+        gap_since_ = has ? gap_since_.value_or(now) : std::optional<Instant>();
+    }
     /// Corruption, apart from missing segments.
     [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
     [[nodiscard]] bool is_damaged() const { return damage_ || leader_; }
@@ -65,11 +70,17 @@ public:
     }
 
 private:
+    [[nodiscard]] bool waits_for_other_followers(const metadata::Partition& partition,
+                                                 BrokerId self,
+                                                 int32_t min_in_sync,
+                                                 Instant now) const;
+
     std::optional<Offset> damage_;
     /// Set while segments are missing.
     std::optional<LeaderCheck::Verdict> leader_;
     bool lacks_records_ = false;
     std::optional<Instant> full_since_;
+    std::optional<Instant> gap_since_;
     /// At first too: this process does not know what an earlier one has asked the controller for.
     bool is_returning_ = true;
     Instant not_before_;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a ReplicaFetcher runs the LeaderCheck of followers whose segments are missing.
+// How a ReplicaFetcher runs the LeaderCheck of followers that have missing segments or a remote gap.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -11,6 +11,8 @@
 #include "features/followers/replicas.h"
 #include "records/batch.h"
 #include "replication/leader_check.h"
+#include "replication/remote_gap.h"
+#include "storage/load/missing_records.h"
 
 namespace ottla::broker {
 
@@ -33,6 +35,12 @@ bool ReplicaFetcher::waits_for_repair(const PartitionKey& key, replication::Part
     const replication::LeaderCheck* const check = replicas_.repairs().leader_check(partition);
     if (check == nullptr || check->verdict() == replication::LeaderCheck::Verdict::incomplete)
         return false;
+    // With only a remote gap it stays in the ISR for now, so producers depend on its fetches.
+    if (!storage::missing_records(partition.log()) &&
+        std::ranges::count(partition.leadership().in_sync_replicas, node_.id) > 0) {
+        if (!check->is_over()) checks_.insert(key);
+        return false;
+    }
     if (check->is_over()) {
         rest_until(key, runtime_.now() + kRepairPollInterval);
     } else {
@@ -94,8 +102,14 @@ Task<Status> ReplicaFetcher::check_leader() {
     for (const auto& [key, start] : starts) {
         const auto sent = epochs.find(key);
         if (sent == epochs.end()) continue;
-        if (replication::LeaderCheck* const check = check_of(key, sent->second))
-            check->on_out_of_range(start);
+        replication::LeaderCheck* const check = check_of(key, sent->second);
+        if (check == nullptr) continue;
+        check->on_out_of_range(start);
+        // What the leader has deleted of a remote gap is not missing.
+        replication::Partition& partition = *find(key);
+        const Offset known = std::min(start, partition.log().local_log_start());
+        if (replication::has_remote_gap(partition.log()))
+            partition.learn_ends(sent->second, known, known);
     }
     co_return Status();
 }
@@ -103,7 +117,7 @@ Task<Status> ReplicaFetcher::check_leader() {
 void ReplicaFetcher::take_check(const PartitionKey& key,
                                 replication::LeaderCheck& check,
                                 const Data& data) {
-    const replication::Partition& partition = *find(key);
+    replication::Partition& partition = *find(key);
     const Offset from = check.next();
     const auto& isr = partition.leadership().in_sync_replicas;
     const Buffer records = data.records ? data.records->flatten() : Buffer();
@@ -113,7 +127,10 @@ void ReplicaFetcher::take_check(const PartitionKey& key,
             check.on_records(end_of_batches(records), Offset{data.high_watermark},
                              std::ssize(isr) - std::ranges::count(isr, node_.id));
             break;
-        case ErrorCode::offset_moved_to_tiered_storage: check.on_tiered(); break;
+        case ErrorCode::offset_moved_to_tiered_storage:
+            // Otherwise the leader has not learned yet that tiering is off.
+            if (partition.remote_tier() != nullptr) check.on_tiered();
+            break;
         case ErrorCode::kafka_storage_error:
         case ErrorCode::corrupt_message:
         case ErrorCode::unknown_server_error: check.on_unreadable(); break;

@@ -10,6 +10,7 @@
 #include "metadata/extensions.h"
 #include "metadata/undelete.h"
 #include "ottla/log.h"
+#include "replication/remote_gap.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
@@ -47,11 +48,13 @@ Task<Result<Offset>> truncation_point(replication::Partition& partition, Offset 
     co_return stays ? cursor.batch().offset_end() : start;
 }
 
-/// Where a replica with missing segments begins to copy. A compacted log goes as a whole, as above.
-Offset refill_point(replication::Partition& partition, const storage::MissingRecords& missing) {
-    const storage::Log& log = partition.log();
+/// Where a replica that lacks records begins to copy. A compacted log goes as a whole, as above.
+std::optional<Offset> refill_point(storage::Log& log) {
+    if (replication::has_remote_gap(log)) return log.log_start();
+    const auto missing = storage::missing_records(log);
+    if (!missing) return std::nullopt;
     return log.config().compacts ? log.local_log_start()
-                                 : std::max(missing.first, log.local_log_start());
+                                 : std::max(missing->first, log.local_log_start());
 }
 
 }  // namespace
@@ -93,16 +96,16 @@ void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
 
 void ReplicaRepairs::look_at(replication::Partition& partition) {
     const bool is_full = full_directories_.contains(partition.log().log_dir());
-    const bool has_trouble = is_full || storage::missing_records(partition.log());
+    const bool has_trouble = is_full || refill_point(partition.log());
     if (has_trouble && partition.leadership().replicas.size() > 1)
         (void)entry_of(partition.log_name());
 }
 
 replication::LeaderCheck* ReplicaRepairs::leader_check(replication::Partition& partition) {
-    const auto missing = storage::missing_records(partition.log());
-    if (!missing || !partition.is_following()) return nullptr;
+    const std::optional<Offset> from = refill_point(partition.log());
+    if (!from || !partition.is_following()) return nullptr;
     replication::LeaderCheck& check = entry_of(partition.log_name()).check;
-    check.begin(partition.leadership().epoch, refill_point(partition, *missing));
+    check.begin(partition.leadership().epoch, *from);
     return &check;
 }
 
@@ -161,19 +164,45 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
         return one != self && !state->in_isr(one) && metadata_.image().is_alive(one) &&
                slow.has_replica(*state, one);
     }));
-    const auto missing = storage::missing_records(partition->log());
-    const replication::LeaderCheck* const check = leader_check(*partition);
-    entry.repair.set_missing(missing.transform([](const auto& one) { return one.first; }),
-                             check ? check->verdict() : replication::LeaderCheck::Verdict::unknown);
+    note_missing(*partition, entry);
     switch (entry.repair.next(*state, self, min_in_sync, runtime_.now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
         case Step::withdraw: co_await withdraw(key); break;
         case Step::truncate: co_await truncate(key, entry); break;
         case Step::go_online: co_await go_online(*partition, entry); break;
-        case Step::done: co_return false;
+        case Step::done: co_return replication::has_remote_gap(partition->log());
     }
     co_return true;
+}
+
+void ReplicaRepairs::note_missing(replication::Partition& partition, Entry& entry) {
+    storage::Log& log = partition.log();
+    const bool has_gap = replication::has_remote_gap(log) &&
+                         (!partition.replicas().is_leading() || lead_with_gap(partition, entry));
+    std::optional<Offset> first =
+        storage::missing_records(log).transform([](const auto& one) { return one.first; });
+    entry.repair.set_has_only_gap(has_gap && !first, runtime_.now());
+    if (has_gap && !first) first = log.log_start();
+    const replication::LeaderCheck* const check = leader_check(partition);
+    entry.repair.set_missing(first,
+                             check ? check->verdict() : replication::LeaderCheck::Verdict::unknown);
+}
+
+bool ReplicaRepairs::lead_with_gap(replication::Partition& partition, Entry& entry) {
+    const storage::Log& log = partition.log();
+    const auto step = replication::next_gap_step(partition.replicas(), log.local_log_start());
+    if (step == replication::GapStep::move_start)
+        (void)partition.advance_log_start(log.local_log_start());
+    if (step == replication::GapStep::wait && !std::exchange(entry.has_reported_gap, true)) {
+        log_.write(LogLevel::warning,
+                   fmt::format("repair: tiering is off, and {0} leads without the records in [{1}, "
+                               "{2}), which another replica may have; they cannot be read until "
+                               "that replica is back. To give them up, delete the records before "
+                               "offset {2}",
+                               log.path(), log.log_start().value(), log.local_log_start().value()));
+    }
+    return step == replication::GapStep::give_way;
 }
 
 // A partition may go away during any wait, so these keep none over one. A request that fails is made again in
@@ -232,9 +261,8 @@ Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entr
     entry.repair.going_offline();
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
-    log_.write(LogLevel::warning,
-               fmt::format("repair: {} {} and was removed from the ISR", path,
-                           damage ? "is corrupt" : "lacks records"));
+    log_.write(LogLevel::warning, fmt::format("repair: {} {} and was removed from the ISR", path,
+                                              damage ? "is corrupt" : "lacks records"));
 }
 
 /// Other controllers would store the reserved id. With them the replica waits until enough others are in sync.
@@ -252,17 +280,17 @@ Task<> ReplicaRepairs::recreate(replication::Partition& partition, Entry& entry)
     // A second request could delete the new log.
     if (std::exchange(entry.recreated_in, epoch) == epoch) co_return;
     entry.repair.truncated(kNoOffset);
-    log_.write(LogLevel::info, fmt::format("repair: replicating {} again from its start",
-                                           partition.log().path()));
+    log_.write(LogLevel::info,
+               fmt::format("repair: replicating {} again from its start", partition.log().path()));
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
     (void)co_await controller_.recreate_log(key, epoch, /*keeps_old=*/false);
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
     replication::Partition* partition = partitions_.find(key);
-    const auto missing = storage::missing_records(partition->log());
-    const Offset damage = missing ? refill_point(*partition, *missing) : *entry.repair.damage();
-    if (missing && damage == partition->log().local_log_start())
+    const std::optional<Offset> refill = refill_point(partition->log());
+    const Offset damage = refill ? *refill : *entry.repair.damage();
+    if (refill && damage <= partition->log().local_log_start())
         co_return co_await recreate(*partition, entry);
     const Result<Offset> end = co_await truncation_point(*partition, damage);
     partition = partitions_.find(key);

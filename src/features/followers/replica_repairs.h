@@ -35,7 +35,7 @@ public:
     /// It is damaged and about to go offline. It takes no records meanwhile: what it knows of producers may lack the
     /// damaged batches, so that it would refuse their next ones for good, or store a retry twice.
     [[nodiscard]] bool is_giving_way(replication::Partition& partition) const;
-    /// Null unless segments of this follower are missing. Valid until the caller suspends.
+    /// Null unless this follower has missing segments or a remote gap. Valid until the caller suspends.
     [[nodiscard]] replication::LeaderCheck* leader_check(replication::Partition& partition);
     void caught_up(const TopicPartition& name);
     Task<> close();
@@ -46,6 +46,7 @@ private:
         /// The first damaged segment.
         std::string path;
         bool is_unusable = false;
+        bool has_reported_gap = false;
         replication::LeaderCheck check;
         /// The leader epoch in which a new log was requested.
         LeaderEpoch recreated_in = kNoLeaderEpoch;
@@ -54,6 +55,9 @@ private:
     Task<> run();
     /// False: nothing is left to do.
     Task<bool> advance(TopicPartition name, Entry& entry);
+    void note_missing(replication::Partition& partition, Entry& entry);
+    /// Moves the log start if no replica has more. True if an in-sync replica has, which should lead instead.
+    bool lead_with_gap(replication::Partition& partition, Entry& entry);
     Task<bool> give_way(PartitionKey key, std::string topic);
     Task<bool> report_lost(std::vector<PartitionKey> keys);
     /// Those without damage, of which a full disk has many, in one request each way.

@@ -37,8 +37,8 @@ struct LoadingLog {
     /// which go back to the log start.
     [[nodiscard]] std::optional<Offset> tiered_start(const FoundLog& found) const {
         const bool is_tiered = state.config().tiering.is_enabled;
-        if (!is_tiered && has_topic_config) return std::nullopt;
-        if (!is_tiered && found.entry) return found.tiered_start;
+        // Turning tiering off moves no log start: the partition's leader decides that.
+        if (!is_tiered && (has_topic_config || found.entry)) return found.tiered_start;
         const Offset known = found.tiered_start.value_or(found.log_start);
         if (known >= Offset{0}) return known;
         if (const auto earliest = epochs.table().earliest()) return earliest->start;

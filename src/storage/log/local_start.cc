@@ -92,9 +92,7 @@ Task<Status> leap_over_remote_part(LogInstance& log, RemoteState base) {
         co_await write_remote_state(log, base.local_start, producers.snapshot(), epochs);
     log.files().queue().give_back();
     CO_TRY_STATUS(check_state_write(log, written));
-    const bool is_tiered = state.config().tiering.is_enabled || state.is_copy();
-    const Offset log_start =
-        is_tiered ? std::max(base.log_start, state.ends().log_start()) : base.local_start;
+    const Offset log_start = std::max(base.log_start, state.ends().log_start());
     state.restart_behind_remote(log_start, base.local_start, std::move(base.epochs),
                                 std::move(producers));
     co_return co_await wait_for_restart(state);

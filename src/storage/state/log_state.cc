@@ -89,9 +89,6 @@ void LogState::create(Offset start) {
 void LogState::configure(const LogConfig& config) {
     config_ = config;
     for (const auto& segment : log_.segments) segment->set_limits(segment_limits(config));
-    // Switching tiering off deletes the remote part. An offline log does that when it is loaded.
-    if (!config.tiering.is_enabled && log_.ends.has_remote_part())
-        (void)delete_before(log_.ends.start());
 }
 
 JournalGroup& LogState::mark_deleted() {

@@ -39,6 +39,17 @@ TEST(LeaderCheck, AVerdictHoldsForOneLeaderEpoch) {
     EXPECT_EQ(check.next(), Offset{10});
 }
 
+TEST(LeaderCheck, ACheckThatFailedIsRepeatedFromALaterOffset) {
+    LeaderCheck check;
+    check.begin(LeaderEpoch{3}, Offset{10});
+    check.on_unreadable();
+    check.begin(LeaderEpoch{3}, Offset{10});
+    EXPECT_EQ(check.verdict(), Verdict::incomplete);
+    check.begin(LeaderEpoch{3}, Offset{20});
+    EXPECT_EQ(check.verdict(), Verdict::unknown);
+    EXPECT_EQ(check.next(), Offset{20});
+}
+
 TEST(LeaderCheck, ItContinuesAtTheLeadersLogStart) {
     LeaderCheck check;
     check.begin(LeaderEpoch{3}, Offset{10});

@@ -197,13 +197,13 @@ TEST(LocalStart, KafkasFilesHaveBothStartsAndOnlyARemotePartNeedsTheNewCatalogue
 
     test.config.tiering.is_enabled = false;
     test.find()->configure(test.config);
-    EXPECT_EQ(test.find()->log_start(), Offset{9});
+    EXPECT_EQ(test.find()->log_start(), Offset{5}) << "the leader decides where the log starts";
 }
 
 /// From the best source of the log start to the last but one. The last is the file of the leader epochs.
 constexpr std::array<std::string_view, 2> kLogStartFiles{".ottla-", "log-start-offset-checkpoint"};
 
-TEST(LocalStart, OnlyTheTopicsConfigDropsTheRemotePart) {
+TEST(LocalStart, TheLogStartOutlastsLostFilesAndTheEndOfTiering) {
     for (size_t lost = 0; lost <= kLogStartFiles.size(); ++lost) {
         SCOPED_TRACE(lost);
         TieredBench test;
@@ -221,7 +221,8 @@ TEST(LocalStart, OnlyTheTopicsConfigDropsTheRemotePart) {
         test.clean_stop();
         test.config.tiering.is_enabled = false;
         test.start();
-        EXPECT_EQ(test.find()->log_start(), Offset{9});
+        EXPECT_EQ(test.find()->log_start(), Offset{5});
+        EXPECT_EQ(test.find()->local_log_start(), Offset{9});
     }
 }
 
