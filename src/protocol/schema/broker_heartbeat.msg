@@ -33,6 +33,16 @@ request
       partition int32
       produced  int64  # bytes per second
       consumed  int64
+    missing_trash [OttlaMissingLog] tag 2  # while a broker is decommissioned: complete copies that the metadata expects in vain
+      topic_id  uuid
+      partition int32
+    set_aside     [OttlaSetAsideLog] tag 3  # and the logs that the metadata does not explain
+      topic_id   uuid
+      name       string
+      partition  int32
+      last_epoch int32
+      end_offset int64
+    is_trash_truncated bool tag 4  # one of those two lists has reached its limit
   ottla_disk_speeds        [OttlaDiskSpeed] tag 20005  # of the log directories that are slow or were just written to (ADR 240)
     id                uuid
     slow_commit_ms    int32  # the typical commit while the disk counts as slow; otherwise 0

@@ -11,6 +11,7 @@ request
   ottla_trash    bool v4+ tag 20000  # Ottla's own: also list the trash
   ottla_hold_id  uuid v4+ tag 20001  # only this topic, which does not give way to disk pressure for a while
   ottla_purged_id uuid v4+ tag 20002  # requests ottla_purge_backlog
+  ottla_directories bool v4+ tag 20003  # requests the three tagged fields of each directory
 
 response
   throttle_time_ms int32
@@ -28,6 +29,9 @@ response
     total_bytes  int64 = -1             v4+
     usable_bytes int64 = -1             v4+
     is_cordoned  bool = False           v5+
+    ottla_directory_id         uuid v4+ tag 20000
+    ottla_has_metadata_log     bool v4+ tag 20001
+    ottla_is_only_for_metadata bool v4+ tag 20002  # it is metadata.log.dir, and not in log.dirs
   ottla_has_trash  bool                    v4+ tag 20000  # the broker has understood ottla_trash
   ottla_trash      [OttlaTrashTopic]       v4+ tag 20001
     topic_id   uuid
@@ -45,4 +49,5 @@ response
       end_offset      int64 = -1
       has_remote_part bool
       is_complete     bool
+      is_moving       bool v4+ tag 0  # its directory is cordoned, and the broker moves it to another one
   ottla_purge_backlog string               v4+ tag 20002  # what that purge has yet to do in the remote store
