@@ -156,9 +156,8 @@ Status ProducerState::check_marker(const TransactionMarker& marker) const {
 }
 
 /// Of a producer without batches here: they expired, or were deleted. Any sequence is accepted (trap 35),
-/// unless it was sent behind a refused batch. That is a retriable error outside transactions: at
-/// OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka takes a new epoch, and then stores again whatever is unacknowledged in its
-/// other partitions.
+/// unless it was sent behind a refused batch. That is a retriable error: at OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka
+/// must abort its transaction, or takes a new epoch and stores again whatever is unacknowledged in its other partitions.
 Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerBatch& batch) const {
     const auto refused = std::ranges::find(refused_, batch.producer, &Refused::producer);
     if (refused == refused_.end() || refused->epoch != batch.epoch) return std::nullopt;
@@ -167,8 +166,7 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerB
         sequence_before(std::max(refused->first_sequence, 0), std::max(batch.first_sequence, 0));
     if (earlier_by <= kMaxSequence / 2) return std::nullopt;
     return fail(
-        batch.transactional ? ErrorCode::out_of_order_sequence_number
-                            : ErrorCode::kafka_storage_error,
+        ErrorCode::kafka_storage_error,
         fmt::format("producer {} epoch {}: the batch with sequence {} was rejected and must be "
                     "retried before sequence {}",
                     batch.producer.value(), batch.epoch.value(), refused->first_sequence,

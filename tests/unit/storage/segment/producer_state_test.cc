@@ -110,6 +110,27 @@ TEST(ProducerState, WhatFollowsARefusedBatchIsToldToRetryAndWhatPrecedesItIsTake
     EXPECT_EQ(state.check(batch(10, 5, 0)).error().code, ErrorCode::kafka_storage_error);
 }
 
+TEST(ProducerState, ATransactionalBatchBehindARejectedOneIsToldToRetryButAGapIsNot) {
+    const auto in_transaction = [](int32_t first_sequence, int64_t first_offset) {
+        ProducerBatch one = batch(first_sequence, 5, first_offset);
+        one.transactional = true;
+        return one;
+    };
+    ProducerState state;
+    state.refused(in_transaction(0, 0));
+    EXPECT_EQ(state.check(in_transaction(5, 0)).error().code, ErrorCode::kafka_storage_error);
+    state.appended(in_transaction(0, 0));
+    state.refused(in_transaction(5, 5));
+    EXPECT_EQ(state.check(in_transaction(10, 5)).error().code, ErrorCode::kafka_storage_error);
+    state.appended(in_transaction(5, 5));
+    EXPECT_EQ(state.check(in_transaction(15, 10)).error().code,
+              ErrorCode::out_of_order_sequence_number);
+    state.refused(in_transaction(15, 10));
+    EXPECT_EQ(state.check(in_transaction(15, 10)).error().code,
+              ErrorCode::out_of_order_sequence_number)
+        << "the rejected batch itself leaves a gap";
+}
+
 TEST(ProducerState, SnapshotKeepsOneBatchAndOlderOnesCompleteTheWindow) {
     const ProducerState before = sixty_records();
     ProducerState after;
