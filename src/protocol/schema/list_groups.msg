@@ -16,3 +16,4 @@ response
     protocol_type string
     group_state   string v4+
     group_type    string v5+
+  ottla_failed_partitions [int32] v3+ tag 20000  # their coordinators cannot load, so their groups are missing

@@ -18,3 +18,4 @@ response
     transactional_id  string
     producer_id       int64
     transaction_state string
+  ottla_failed_partitions [int32] tag 20000  # their coordinators cannot load, so their transactions are missing
