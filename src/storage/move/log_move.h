@@ -8,7 +8,7 @@
 //   level   once the copy has everything and the swap is permitted, appends are held (would_block) until
 //           the rest, a few milliseconds' worth, is durable in both
 //   commit  a `rename` entry in the target's journal: from when it is durable the copy is the log, and a
-//           start says so too, whatever else a crash left (recovery.cc renames, interrupted_moves.h judges)
+//           start says so too, whatever else a crash left (log_replay.cc renames, interrupted_moves.h judges)
 //   swap    the folder gets the log's name, the Log object takes the copy's instance, appends go on
 //   erase   the old instance goes as a deleted log does: erase entry, `-delete`, erased
 //

@@ -19,7 +19,7 @@
 //                                               from 64 KiB on
 //
 // A follower gets OFFSET_MOVED_TO_TIERED_STORAGE in row 1. Reads of the broker itself skip rows 3 and 4. Row 3 gives way
-// to the next ones whenever a header is not cached or no mapping is free.
+// to the next ones whenever a header is not cached or the descriptors for such ranges are used up.
 //
 // TRUST. Bytes are trusted for five minutes after this process has written them, or verified them in the page cache
 // (segment/trusted_bytes.h). So row 5 prepares row 3 for the next consumer. One corrupt batch ends all trust in its log
