@@ -76,7 +76,11 @@ Task<Status> raise_guard(DirectorySync& syncs, std::string directory, Buffer cat
     CO_TRY(const auto barrier, co_await files.open(barrier_path(directory), options));
     CO_TRY_STATUS(co_await barrier->write(0, Buffer::copy_of(kBarrierText)));
     CO_TRY_STATUS(co_await barrier->truncate(kBarrierBytes));
-    CO_TRY_STATUS(co_await syncs.sync_file(*barrier));
+    co_return co_await sync_barrier(syncs, std::move(directory));
+}
+
+Task<Status> sync_barrier(DirectorySync& syncs, std::string directory) {
+    CO_TRY_STATUS(co_await syncs.sync_file(barrier_path(directory)));
     co_return co_await syncs.sync_folder(join_path(directory, kBarrierFolder));
 }
 

@@ -42,6 +42,9 @@ Task<Result<Guard>> find_guard(FileSystem& files,
                                std::span<const DirectoryEntry> entries);
 /// Makes the guard durable, with `catalogue` as its recovered catalogue. The folder must hold no journal.
 Task<Status> raise_guard(DirectorySync& syncs, std::string directory, Buffer catalogue);
+/// For a guard that a start has found, before a journal is written: the process that raised it may have been killed
+/// before its last syncs.
+Task<Status> sync_barrier(DirectorySync& syncs, std::string directory);
 /// Copies the shards' catalogues to the hidden names that they have after a clean shutdown.
 Task<Status> keep_catalogues(DirectorySync& syncs, std::string directory);
 /// The segments must have everything, and the journals must be retired.

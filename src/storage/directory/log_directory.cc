@@ -385,6 +385,7 @@ void LogDirectory::note_journals(const FoundJournals& found) {
 
 Task<Status> LogDirectory::finish_recovery() {
     if (recovery_ == nullptr) co_return Status();
+    if (guard_.state == GuardState::visible) CO_TRY_STATUS(co_await sync_barrier(syncs_, path_));
     CO_TRY_STATUS(co_await remove_leftovers());
     // Also of what only Kafka's checkpoint files knew: after a crash no checksum would cover them.
     recovered_ = co_await encode_recovered();

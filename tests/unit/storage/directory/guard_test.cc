@@ -95,23 +95,33 @@ public:
         start();
         EXPECT_EQ(directory->previous_broker_epoch(), BrokerEpoch{-1});
     }
-    /// Cuts the power after so many events of `task`. False if it has finished before.
+    /// Kills the process after so many events of `task`. False if it has finished before.
+    bool kill_during(Task<Status> task, uint64_t events) {
+        const bool is_running = run_part_of(std::move(task), events);
+        kill();
+        return is_running;
+    }
     bool cut_power_during(Task<Status> task, uint64_t events) {
-        bool is_done = false;
-        ports().runtime.spawn(run_and_note(std::move(task), is_done));
-        for (uint64_t i = 0; i < events && !is_done; ++i) bench.world.step();
-        const bool was_cut = !is_done;
+        const bool is_running = run_part_of(std::move(task), events);
         power_cut();
-        return was_cut;
+        return is_running;
     }
 
     std::vector<std::string> written;
 
 private:
+    bool run_part_of(Task<Status> task, uint64_t events) {
+        is_done_ = false;
+        ports().runtime.spawn(run_and_note(std::move(task), is_done_));
+        for (uint64_t i = 0; i < events && !is_done_; ++i) bench.world.step();
+        return !is_done_;
+    }
     static Task<> run_and_note(Task<Status> task, bool& is_done) {
         const Status done = co_await std::move(task);
         is_done = done.has_value() || done.error().code != ErrorCode::cancelled;
     }
+
+    bool is_done_ = false;
 };
 
 TEST(Guard, TheVisibleFilesOfAKilledNodeHaveEveryRecord) {
@@ -143,6 +153,22 @@ TEST(Guard, AHiddenGuardBecomesVisibleWhereverThePowerFails) {
         EXPECT_EQ(node.count_files(".ottla-journal") + node.count_files(kSetAsidePrefix), 0U);
         EXPECT_FALSE(node.bench.disk().exists(join_path(kDirectory, kHiddenGuardFolder)));
         if (!was_cut) break;
+    }
+}
+
+TEST(Guard, OutlastsAPowerCutWhereverItsFirstStartWasKilled) {
+    for (uint64_t events = 1;; ++events) {
+        CopiedDirectory node(events);
+        node.start();
+        node.clean_stop();
+        const bool was_killed = node.kill_during(node.boot(), events);
+        node.start();
+        node.write(1);
+        node.power_cut(sim::Survival{.kind = sim::Survival::Kind::nothing});
+        const auto barrier = node.bench.disk().contents(join_path(kDirectory, kBarrierFolder) +
+                                                        "/partition.metadata");
+        ASSERT_EQ(barrier.value_or("").size(), 65'537U) << events;
+        if (!was_killed) break;
     }
 }
 
