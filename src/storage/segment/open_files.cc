@@ -55,12 +55,16 @@ void KeptFile::pin() {
 }
 
 void KeptFile::release() {
+    close();
+    dirty_ = false;
+}
+
+void KeptFile::close() {
     unlink();
     if (file_ != nullptr && among_ != nullptr) {
         --among_->open;
         if (dirty_) --among_->dirty;
     }
-    dirty_ = false;
     file_.reset();
 }
 
@@ -97,8 +101,9 @@ Task<> OpenFiles::shed(Runtime& runtime, DirectorySync& syncs) {
         if (KeptFile* const kept = shedding->file) {
             kept->shedding_.reset();
             if (synced) kept->note_synced(version);
+            // It can never become clean, and other directories may need its descriptor.
+            if (syncs.state()->failure()) kept->close();
         }
-        if (!synced) co_return;
         files.close_idle(keep);
     }
     if (files.open < open_before) co_return;

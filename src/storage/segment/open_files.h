@@ -35,7 +35,7 @@ public:
     [[nodiscard]] bool is_crowded() const { return files_->dirty * 2 >= files_->most; }
     [[nodiscard]] bool is_full() const { return files_->dirty >= files_->most; }
     void close_idle() { files_->close_idle(0); }
-    /// Closes some files that are not in use: clean ones, else dirty ones after a sync, else pinned ones.
+    /// Closes some files that are not in use: clean ones, else dirty ones after a sync (also a failed one), else pinned ones.
     /// It needs no descriptor and no lane, since their holders may be waiting for it.
     Task<> shed(Runtime& runtime, DirectorySync& syncs);
 
@@ -96,6 +96,8 @@ private:
     };
     /// To the end of the idle ones if it is one of them.
     void update_place();
+    /// It stays dirty.
+    void close();
 
     const std::shared_ptr<OpenFiles::Files> among_;
     std::shared_ptr<File> file_;

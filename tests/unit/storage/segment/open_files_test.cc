@@ -68,6 +68,22 @@ TEST(OpenFiles, ADirtyFileStaysOpenUntilItsSync) {
     EXPECT_EQ(among.dirty(), 0U);
 }
 
+TEST(OpenFiles, AShortageClosesTheDirtyFilesOfAFailedDirectory) {
+    FilesBench bench;
+    OpenFiles among(2);
+    KeptFile a(&among);
+    KeptFile b(&among);
+    for (KeptFile* const file : {&a, &b}) {
+        file->keep(bench.open());
+        file->note_dirty();
+    }
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::sync, .path = "/data/1"});
+    DirectorySync syncs(bench.bench.files());
+    bench.bench.run(among.shed(bench.bench.process.ports(0).runtime, syncs));
+    EXPECT_EQ(among.count(), 0U);
+    EXPECT_TRUE(a.is_dirty() && b.is_dirty());
+}
+
 TEST(OpenFiles, WhatIsWrittenDuringASweepStaysDirtyAfterIt) {
     FilesBench bench;
     OpenFiles among(2);
