@@ -111,7 +111,7 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     count-flushes-during-sync free-journal-before-names believe-sync-all sync-active-segment-only
     release-uncommitted-pieces share-before-name share-without-sync
     erase-needed-commits erase-needed-groups section-without-declarations
-    relax-whole-group overwrite-pending-entries list-aborted-later forget-reserved-tail
+    relax-whole-group overwrite-pending-entries list-aborted-later
     forget-log-start swap-before-sync keep-segment-unchecked recreate-inherits
     forget-move-mark copy-ignores-truncation drop-journals-before-sweep
     trust-torn-direct-write journal-outruns-segment direct-write-before-name

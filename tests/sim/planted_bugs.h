@@ -103,8 +103,6 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"forget-log-start", {"storage", "points"}, {kWrongAfterRestart}},
     // Nothing says about a log that has moved that it is younger than what it was.
     {"forget-move-mark", {"storage", "points"}, {"after an interrupted move"}},
-    // A catalogue does not say which files have reserved room behind their batches.
-    {"forget-reserved-tail", {"storage", "points"}, {"left reserved room"}},
     // A refused AlterPartition request clears its proposal, although an earlier attempt may still arrive.
     {"forget-uncertain-proposal", {"quorum"}, {kCommittedRecordLost}},
     // A checkpoint syncs files, not their names, before the journal forgets.

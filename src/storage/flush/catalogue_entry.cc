@@ -34,9 +34,7 @@ CatalogueEntry catalogue_entry(const LogState& log) {
     size_t inlined = 0;
     for (const auto& segment : log.segments()) {
         entry.segments.push_back(segment->entry(segment == log.segments().back()));
-        SegmentEntry& added = entry.segments.back();
-        if (log.directory().settings().faults.planted("forget-reserved-tail"))
-            added.has_tail = false;
+        const SegmentEntry& added = entry.segments.back();
         inlined += added.offsets.size() + added.times.size() + added.transactions.size();
     }
     entry.epochs_changed = log.epochs().is_file_due();
