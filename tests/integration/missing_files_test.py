@@ -207,7 +207,9 @@ class ThreeNodes(unittest.TestCase):
                 HABITS[topic](segments(node, topic))
             cluster.__enter__()
             for topic, node in leaders.items():
-                node.wait_for_log(f"{topic}-0 is online again")
+                # A replica without its folder needs no repair if it was stopped first, and had left the ISR.
+                outcome = "had records but is missing" if topic == "folder" else "is online again"
+                node.wait_for_log(f"{topic}-0 {outcome}")
             self.expect_repaired(cluster, topics)
 
     def test_all_were_stopped(self) -> None:

@@ -110,7 +110,13 @@ bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
         if (renamed.contains({log.topic_id, log.name.partition})) continue;
         const metadata::Partition* const partition =
             partition_in(image, {log.topic_id, log.name.partition});
-        if (partition == nullptr || unclaimed_.contains(log.name)) continue;
+        if (partition == nullptr || !partition->has_replica(config_.id) ||
+            unclaimed_.contains(log.name))
+            continue;
+        log_.write(LogLevel::warning,
+                   fmt::format("{}/{}-{} had records but is missing: recreating it without them; "
+                               "other replicas are preferred as leader",
+                               log.log_dir, log.name.topic, log.name.partition.value()));
         // Any other replica may have been taken away and given back.
         if (!partition->in_isr(config_.id) &&
             std::ranges::count(partition->eligible, config_.id) == 0 &&
@@ -122,10 +128,6 @@ bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
             image.topic(log.topic_id)->name == log.name.topic &&
             (!config_.object_stores.empty() || !is_tiered(image, log.name.topic));
         if (keeps_offsets) unclaimed_.emplace(log.name, log);
-        log_.write(LogLevel::warning,
-                   fmt::format("{}/{}-{} had records but is missing: recreating it without them; "
-                               "other replicas are preferred as leader",
-                               log.log_dir, log.name.topic, log.name.partition.value()));
     }
     return any;
 }

@@ -54,8 +54,8 @@ public:
 
     /// On a node without a store, fails if a directory has a log of a tiered topic (tiered_topics.h). Such logs stay closed.
     [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
-    /// Before any claim: logs those of `absent` that the cluster counts on and no directory has. False: there is none.
-    /// They are opened with their offsets and all records missing, so that no follower truncates to an empty log.
+    /// Before any claim: logs those of `absent` that no directory has. True if the cluster counts on one of them.
+    /// Those are opened with their offsets and all records missing, so that no follower truncates to an empty log.
     [[nodiscard]] bool add_missing(const metadata::MetadataImage& image,
                                    const std::vector<storage::FoundLog>& absent);
     /// Logs what is still unclaimed. Call it after an image that is up to date has been applied.
