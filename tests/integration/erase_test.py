@@ -87,7 +87,9 @@ def write_and_remove(broker: Broker, configs: dict[str, str]) -> None:
 
         def has_compacted() -> bool:
             put(wire, "compacted", b"another key", b"stays")
-            return not any(name.startswith("compacted-") for name in files_with(broker, b"secret"))
+            # The records may not have reached their segment yet, so the files alone prove nothing.
+            is_readable = b"secret" in wire.fetch("compacted", 0, 0)[2]
+            return not is_readable and not any(name.startswith("compacted-") for name in files_with(broker, b"secret"))
 
         assert wait_until(has_compacted, 60)
 

@@ -157,8 +157,9 @@ class SlowReaders(unittest.TestCase):
         admin.delete_topic("orders")
         while not any("the deleted topic large early" in line for line in broker.lines):
             fill(broker, "live", 10)
-        for _ in range(3 if is_held_by_others else 10):
-            fill(broker, "live", 10)
+        # The journals grow with these records, so many more would make the disk short again.
+        fill(broker, "live", 30)
+        wait_until(lambda: not broker.removed_segments(), 20)
         self.assertEqual([row["topic"] for row in ask(broker, "topic", "trash") if row["complete"]], ["orders"])
         cli(broker, "topic", "undelete", "orders")
         self.assertEqual(admin.end_offset("orders"), 315)
