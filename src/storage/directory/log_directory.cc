@@ -174,6 +174,7 @@ Task<Result<bool>> LogDirectory::has_replaced_files(std::span<const DirectoryEnt
             ++missing;
         }
     }
+    has_wrong_stamp_ = changed.contains(kStampFile);
     if (changed.contains(kMetaPropertiesFile)) {
         const auto is_topic = [](const DirectoryEntry& entry) {
             const auto name = parse_log_directory(entry.name);
@@ -642,8 +643,10 @@ Task<Status> LogDirectory::begin_serving() {
     if (guard_.state == GuardState::none) CO_TRY_STATUS(co_await enter_guard());
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kCleanShutdownFile)));
     CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
-    if (ours_ && sums_.formatted != formatted_) CO_TRY_STATUS(co_await write_sums(false));
-    co_return Status();
+    if (!ours_ || (sums_.formatted == formatted_ && !has_wrong_stamp_)) co_return Status();
+    const Status written = co_await write_sums(false);
+    // A full disk must still serve. The next start writes them.
+    co_return !written && written.error().code == ErrorCode::no_space ? Status() : written;
 }
 
 Task<Status> LogDirectory::write_checkpoints(std::vector<LogCheckpoint> logs) {

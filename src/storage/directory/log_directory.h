@@ -195,6 +195,8 @@ private:
     bool is_stop_untouched_ = false;
     /// The sums of an earlier run are there, but neither its guard nor its clean-shutdown file.
     bool has_lost_guard_ = false;
+    /// If it stayed so, damage in one more file would be taken for a restored copy.
+    bool has_wrong_stamp_ = false;
     /// Nobody but Ottla has been here since `sums_` were written.
     bool ours_ = false;
     std::optional<MetadataEnd> metadata_end_;

@@ -185,6 +185,20 @@ TEST(Guard, AStartWithoutTheFolderOfTheJournalsIsRefused) {
     EXPECT_EQ(node.values(*node.find("t")), node.written);
 }
 
+TEST(StaleState, DamageInTwoRunsIsNotTakenForARestoredCopy) {
+    CopiedDirectory node;
+    node.start();
+    node.kill();
+    node.bench.disk().put(join_path(kDirectory, kStampFile), "damaged");
+    node.start();
+    node.kill();
+    const std::string meta = join_path(kDirectory, kMetaPropertiesFile);
+    node.bench.disk().put(meta, node.bench.disk().contents(meta).value_or("") + "\n");
+    const Status booted = node.bench.run(node.boot());
+    ASSERT_FALSE(booted);
+    EXPECT_TRUE(booted.error().detail.contains("checksum mismatch")) << booted.error().detail;
+}
+
 TEST(StaleState, HiddenJournalsAloneAreSetAsideAndTheDirectoryIsEmpty) {
     CopiedDirectory node;
     node.start();
