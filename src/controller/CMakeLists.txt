@@ -8,6 +8,6 @@ ottla_module(controller PROTOCOL COLD
     UNIT clocks.cc decision_batches.cc driver.cc image_replay.cc proposer.cc snapshotter.cc
     UNIT mirrors.cc
     UNIT recovery_records.cc trash.cc
-    UNIT slow_disks.cc
+    UNIT handover_table.cc handovers.cc slow_disks.cc
     UNIT acls.cc bootstrap_snapshot.cc configs.cc tiering_rules.cc controller_removal.cc delegation_tokens.cc feature_updates.cc
         quotas.cc request_summary.cc scram_credentials.cc)

@@ -73,6 +73,8 @@ Decision<protocol::BrokerHeartbeatResponse> decide_one(
     auto decision = controller.heartbeat(request);
     if (decision.response.error_code != 0) return decision;
     note_heard(controller.sessions(), request, at.asker);
+    if (auto& handovers = decision.response.ottla_handovers; handovers.last_id != 0)
+        handovers.metadata_end = at.next_offset.value() + std::ssize(decision.records);
     if (request.want_shut_down) {
         controller.sessions().leaves(BrokerId{request.broker_id}, BrokerEpoch{request.broker_epoch},
                                      at.next_offset, decision.records.size());
@@ -210,9 +212,18 @@ Result<EncodedDecision> decide_encoded(Controller& controller,
                                        const Circumstances& at) {
     TRY(const Request request, protocol::decode<Request>(ask.body, ask.version));
     auto decision = decide_one(controller, request, at);
-    return EncodedDecision{std::move(decision.records),
-                           protocol::encode(ask.version, decision.response).flatten(),
-                           decision.atomic, std::move(decision.warning)};
+    EncodedDecision encoded{std::move(static_cast<Changes&>(decision)),
+                            protocol::encode(ask.version, decision.response).flatten(),
+                            decision.atomic, std::move(decision.warning)};
+    if (decision.conclude && !encoded.handovers.empty()) {
+        encoded.conclude = [conclude = std::move(decision.conclude),
+                            response = std::move(decision.response),
+                            version = ask.version](const metadata::MetadataImage& image) mutable {
+            conclude(image, response);
+            return protocol::encode(version, response).flatten();
+        };
+    }
+    return encoded;
 }
 
 enum class RequestKind : uint8_t { from_node, administration, administration_with_sessions };
@@ -271,7 +282,8 @@ void note_heard(BrokerSessions& sessions,
                     .connected = caller.connected,
                     .in_this_process = caller.is_this_process,
                     .timing = declared_timing(request),
-                    .disk_speeds = request.ottla_disk_speeds});
+                    .disk_speeds = request.ottla_disk_speeds,
+                    .hands_over = request.ottla_hands_over});
 }
 
 bool is_from_nodes(ApiKey key) { return request_kind(key) == RequestKind::from_node; }

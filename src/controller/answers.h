@@ -22,11 +22,12 @@ protected:
     ~IdSource() = default;
 };
 
-struct EncodedDecision {
-    std::vector<protocol::MetadataRecord> records;
-    Buffer answer;
+struct EncodedDecision : Changes {
+    Buffer answer{};
     bool atomic = true;
     std::string warning{};
+    /// If set, it gives the response instead of `answer`, once the requested handovers have ended.
+    std::function<Buffer(const metadata::MetadataImage&)> conclude{};
 };
 
 /// Whether only brokers and controllers send this request, for themselves.

@@ -128,4 +128,29 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
     return news;
 }
 
+std::vector<BrokerNews> handover_news(const metadata::MetadataImage& image,
+                                      const Changes& changes) {
+    std::vector<BrokerNews> news;
+    for (const auto& [kind, tally] : changes.elections) {
+        const auto [outcome, cause] = kind;
+        const metadata::TopicPtr topic = image.topic(tally.first.first);
+        if (!is_planned(cause) || topic == nullptr) continue;
+        const std::string which =
+            fmt::format("{} partition(s) (cause: {}, first: {}-{})", tally.count, cause_name(cause),
+                        topic->name, tally.first.second.value());
+        if (outcome == ElectionOutcome::elected) {
+            news.push_back({LogLevel::info, "elected new leaders for " + which});
+            continue;
+        }
+        news.push_back(
+            {LogLevel::warning,
+             outcome == ElectionOutcome::dropped
+                 ? fmt::format("the handover of {} timed out, so their leaders stay", which)
+                 : fmt::format("the handover of {} failed: no other replica caught up in time, so "
+                               "records with acks=1 may be lost, or the ISR may be too small",
+                               which)});
+    }
+    return news;
+}
+
 }  // namespace ottla::controller

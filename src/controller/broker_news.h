@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/decision.h"
 #include "metadata/delta.h"
 #include "ottla/log.h"
 
@@ -20,5 +21,8 @@ struct BrokerNews {
 std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
                                     const metadata::MetadataImage& after,
                                     const metadata::MetadataChanges& changes);
+
+/// One line for each outcome and cause of the planned moves of a decision.
+std::vector<BrokerNews> handover_news(const metadata::MetadataImage& image, const Changes& changes);
 
 }  // namespace ottla::controller

@@ -276,16 +276,17 @@ std::span<const DiskSpeed> BrokerSessions::disk_speeds(const metadata::Broker& b
     return session->last.disk_speeds;
 }
 
-Duration BrokerSessions::time_leaving(const metadata::Broker& broker) const {
+bool BrokerSessions::may_hand_over(const metadata::Broker& broker) const {
     const Session* const session = find(broker);
-    return session != nullptr && session->leaving ? now_ - *session->leaving : Duration();
+    return session == nullptr || !session->heard || session->last.hands_over;
 }
 
 void BrokerSessions::leaves(BrokerId id, BrokerEpoch epoch, Offset next, size_t records) {
     Session& session = of(id, epoch);
     // The first time it may have been the controller before who moved them.
-    if (!session.leaving || records > 0) session.moved = next + static_cast<int64_t>(records);
-    if (!session.leaving) session.leaving = now_;
+    if (session.leaving && records == 0) return;
+    session.moved = next + static_cast<int64_t>(records);
+    session.leaving = now_;
 }
 
 bool BrokerSessions::may_stop(const metadata::MetadataImage& image,

@@ -49,6 +49,8 @@ public:
     [[nodiscard]] Duration turn() const;
     /// Everything else is about that moment. Never goes back.
     void advance(Instant now);
+    /// A clock that leaves out the times in which this process did not run.
+    [[nodiscard]] Instant now() const { return now_; }
     /// This controller takes office. `silent_leader` led the quorum until it fell silent: its broker has had its timeout
     /// already, and gets no more time to call than the others need.
     void begin_term(const metadata::MetadataImage& image, BrokerId silent_leader = kNoBroker);
@@ -66,6 +68,7 @@ public:
         bool in_this_process = false;
         std::optional<HeartbeatTiming> timing{};
         std::vector<DiskSpeed> disk_speeds{};
+        bool hands_over = false;
     };
     /// A heartbeat of this incarnation.
     void heard(BrokerId id, BrokerEpoch epoch, const Sign& sign);
@@ -101,8 +104,8 @@ public:
     /// By its last heartbeat, which is current only if it `is_heard`.
     [[nodiscard]] std::span<const DiskSpeed> disk_speeds(const metadata::Broker& broker) const;
 
-    /// Since it first asked to stop; zero if it has not.
-    [[nodiscard]] Duration time_leaving(const metadata::Broker& broker) const;
+    /// It takes part in handovers (handovers.h), or has not been heard in this term and so may.
+    [[nodiscard]] bool may_hand_over(const metadata::Broker& broker) const;
     /// It wants to stop, and says so again until it may. `records`, from `next` on, take leadership from it.
     void leaves(BrokerId id, BrokerEpoch epoch, Offset next, size_t records);
     /// Do the others act on that, or did they have time enough? Clients would still be sent to a broker that is
@@ -124,6 +127,7 @@ private:
         Instant settled;
         std::optional<Instant> closed;
         bool has_ended = false;  ///< only while `closed`
+        /// When it first asked to stop, or last gave up a role.
         std::optional<Instant> leaving;
         Sign last;
         Rhythm rhythm;

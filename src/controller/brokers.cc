@@ -63,6 +63,7 @@ Controller::Controller(const Controller& other, Collisions collisions)
       image_(other.image_),
       slow_disks_(other.slow_disks_),
       sessions_(other.sessions_),
+      handovers_(other.handovers_),
       replaced_incarnations_(other.replaced_incarnations_),
       collisions_(std::move(collisions)) {}
 
@@ -222,7 +223,7 @@ Decision<BrokerRegistrationResponse> Controller::register_broker(
     if (!same && !faults_.planted("restart-keeps-leader-epochs")) {
         ElectionView leaving = view_of_leaving(id);
         leaving.unclean = known == nullptr || may_lack_records(*known, request);
-        append_elections(leaving, decision.records);
+        append_elections(leaving, Cause::failure, decision);
     }
     protocol::RegisterBrokerRecord record;
     record.broker_id = request.broker_id;
@@ -282,7 +283,7 @@ Decision<UnregisterBrokerResponse> Controller::unregister_broker(
     decision.atomic = false;
     ElectionView leaving = view_of_leaving(known->id);
     leaving.unclean = true;  // Whatever it has will not come back.
-    append_elections(leaving, decision.records);
+    append_elections(leaving, Cause::failure, decision);
     // A later broker with this id is another machine.
     const std::string resource = std::to_string(request.broker_id);
     if (image_.config_value(metadata::ResourceType::broker, resource, "cordoned.log.dirs")) {

@@ -64,6 +64,12 @@ public:
     /// Told of every sign of a broker, and of the time before anything is decided.
     [[nodiscard]] BrokerSessions& sessions() { return sessions_; }
     [[nodiscard]] const BrokerSessions& sessions() const { return sessions_; }
+    /// They change together with the image, by the updates of a decision.
+    [[nodiscard]] const HandoverTable& handovers() const { return handovers_; }
+    void set_handovers(HandoverTable table) {
+        handovers_ = std::move(table);
+        handovers_.forget_fenced(image_);
+    }
 
     /// Records of the first leader of a cluster: the feature levels of the bootstrap checkpoint, or
     /// those that this version finalizes. Nothing once there is a metadata.version.
@@ -85,10 +91,10 @@ public:
         Offset next_offset) const;
     [[nodiscard]] Decision<protocol::BrokerHeartbeatResponse> heartbeat(
         const protocol::BrokerHeartbeatRequest& request) const;
-    /// The broker is known to be alive, and this heartbeat needs no record.
+    /// The broker is known to be alive, and this heartbeat needs no record and concerns no handover.
     [[nodiscard]] bool changes_nothing(const protocol::BrokerHeartbeatRequest& request) const;
     /// Fences one broker that was silent too long; nothing if there is none.
-    [[nodiscard]] std::vector<protocol::MetadataRecord> fence_silent() const;
+    [[nodiscard]] Changes fence_silent() const;
     /// Somebody's heartbeats are waited for: whoever holds the time has to look every BrokerSessions::kTurn.
     [[nodiscard]] bool watches_brokers() const;
     /// Of a broker that will not come back; a live one is refused.
@@ -159,18 +165,20 @@ private:
                                          const protocol::BrokerRegistrationRequest& request) const;
     [[nodiscard]] bool may_lack_records(const metadata::Broker& old,
                                         const protocol::BrokerRegistrationRequest& request) const;
-    void fence(const metadata::Broker& broker, Records& records) const;
+    void fence(const metadata::Broker& broker, Changes& changes) const;
     bool lose(const metadata::Broker& broker,
               const std::vector<Uuid>& directories,
-              Records& records) const;
+              Changes& changes) const;
     Controller(const Controller& other, Collisions collisions);
     void shut_down(const metadata::Broker& broker,
+                   const protocol::BrokerHeartbeatRequest& request,
                    Decision<protocol::BrokerHeartbeatResponse>& decision) const;
     [[nodiscard]] ErrorCode assign_directory(const metadata::Broker& broker,
                                              const Uuid& directory,
                                              const Uuid& topic_id,
                                              int32_t index,
-                                             Records& records) const;
+                                             bool is_disk_full,
+                                             Changes& changes) const;
     [[nodiscard]] ElectionView view_of_leaving(BrokerId broker) const;
     [[nodiscard]] ElectionView view_of_coming(BrokerId broker) const;
 
@@ -180,6 +188,7 @@ private:
     metadata::MetadataImage image_;
     metadata::SlowDisks slow_disks_;
     BrokerSessions sessions_;
+    HandoverTable handovers_;
     /// Per broker, the last incarnation that this controller saw replaced. It never registers again.
     std::map<BrokerId, Uuid> replaced_incarnations_;
     /// Names that would share a metric's name: by the name with '_' for every '.' (trap 22).

@@ -153,7 +153,7 @@ Result<EncodedDecision> answer(const ControllerAsk& ask, const Circumstances& at
         decision = decide_request(request, at);
         if (!decision.records.empty()) remove_old(at, decision.records);
     }
-    return EncodedDecision{std::move(decision.records),
+    return EncodedDecision{{.records = std::move(decision.records)},
                            protocol::encode(ask.version, decision.response).flatten()};
 }
 

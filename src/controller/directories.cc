@@ -38,18 +38,18 @@ bool awaits_leader(const metadata::MetadataImage& image,
 }
 
 /// The replica that is leaving has no log (metadata/undelete.h).
-std::optional<protocol::PartitionChangeRecord> withdraw(ElectionView view,
-                                                        const metadata::Topic& topic,
-                                                        PartitionIndex index,
-                                                        const metadata::Partition& partition) {
+PartitionChange withdraw(ElectionView view,
+                         const metadata::Topic& topic,
+                         PartitionIndex index,
+                         const metadata::Partition& partition) {
     if (!partition.in_isr(view.leaving) && std::ranges::count(partition.eligible, view.leaving) == 0)
-        return std::nullopt;
+        return {};
     view.unclean = true;
-    auto change = elect(view, topic, index, partition);
+    PartitionChange change = elect(view, topic, index, partition, Cause::failure);
     // It may have been elected, but it is no better last resort than the leader before it.
-    if (change && change->last_known_elr == std::vector{view.leaving.value()} &&
+    if (change.record && change.record->last_known_elr == std::vector{view.leaving.value()} &&
         !partition.eligible.empty())
-        change->last_known_elr = {partition.eligible.back().value()};
+        change.record->last_known_elr = {partition.eligible.back().value()};
     return change;
 }
 
@@ -59,7 +59,8 @@ ErrorCode Controller::assign_directory(const metadata::Broker& broker,
                                        const Uuid& directory,
                                        const Uuid& topic_id,
                                        int32_t number,
-                                       Records& records) const {
+                                       bool is_disk_full,
+                                       Changes& changes) const {
     const metadata::TopicPtr topic = image_.topic(topic_id);
     if (topic == nullptr) return ErrorCode::unknown_topic_id;
     const PartitionIndex index{number};
@@ -67,23 +68,28 @@ ErrorCode Controller::assign_directory(const metadata::Broker& broker,
     if (partition == nullptr) return ErrorCode::unknown_topic_or_partition;
     if (!partition->has_replica(broker.id)) return ErrorCode::not_leader_or_follower;
     if (directory == metadata::kAbsentDirectory) {
-        if (auto change = withdraw(view_of_leaving(broker.id), *topic, index, *partition))
-            records.emplace_back(*std::move(change));
+        changes.add(withdraw(view_of_leaving(broker.id), *topic, index, *partition));
         return ErrorCode::none;
     }
     if (partition->directory_of(broker.id) == directory) return ErrorCode::none;
     if (awaits_leader(image_, *partition, broker.id)) return ErrorCode::leader_not_available;
-    const metadata::Partition moved = with_directory(*partition, broker.id, directory);
-    const ElectionView now = serves(broker, directory) ? view() : view_of_leaving(broker.id);
-    auto change = elect(now, *topic, index, moved);
-    if (!change) {
-        change.emplace();
-        change->topic_id = topic_id;
-        change->partition_id = number;
+    if (is_disk_full && partition->leader == broker.id) {
+        // The broker repeats its request, and goes offline once it is a follower.
+        PartitionChange handover = elect(view(), *topic, index, *partition, Cause::full_disk);
+        if (handover.awaited == broker.id) {
+            changes.add(std::move(handover));
+            return ErrorCode::operation_not_attempted;
+        }
     }
+    const metadata::Partition moved = with_directory(*partition, broker.id, directory);
+    PartitionChange change =
+        serves(broker, directory)
+            ? elect(view(), *topic, index, moved, Cause::recovery)
+            : elect(view_of_leaving(broker.id), *topic, index, moved, Cause::failure);
+    if (!change.record) change.record = {.partition_id = number, .topic_id = topic_id};
     // Already there where a reassignment ended with it.
-    if (!change->directories) change->directories = moved.directories;
-    records.emplace_back(*std::move(change));
+    if (!change.record->directories) change.record->directories = moved.directories;
+    changes.add(std::move(change));
     return ErrorCode::none;
 }
 
@@ -104,9 +110,9 @@ Decision<AssignReplicasToDirsResponse> Controller::assign_replicas_to_dirs(
             auto& of_topic = told.topics.emplace_back();
             of_topic.topic_id = topic.topic_id;
             for (const auto& partition : topic.partitions) {
-                const ErrorCode code =
-                    assign_directory(broker, directory.id, topic.topic_id,
-                                     partition.partition_index, decision.records);
+                const ErrorCode code = assign_directory(broker, directory.id, topic.topic_id,
+                                                        partition.partition_index,
+                                                        request.ottla_is_disk_full, decision);
                 of_topic.partitions.push_back({partition.partition_index, wire_code(code)});
             }
         }

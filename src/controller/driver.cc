@@ -80,7 +80,8 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     CO_TRY(driver->raft_, co_await std::move(opening));
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
     driver->proposer_.emplace(ports.runtime, driver->gate_, driver->controller_, *driver->raft_,
-                              driver->options_.settings, raft_options);
+                              driver->options_.settings, raft_options,
+                              std::bind_front(&ControllerDriver::tell_of_elections, driver.get()));
     if (driver->options_.compares_clocks) driver->proposer_->compare_clocks();
     driver->balancer_ = std::make_shared<balancer::BalancerDriver>(
         ports.runtime, driver->controller_, *driver->proposer_, *driver->raft_, raft_options.log,
@@ -481,6 +482,18 @@ void ControllerDriver::tell_of_brokers(const metadata::MetadataImage& before,
     for (const BrokerNews& one : broker_news(before, *image(), changes)) {
         options_.raft.log->write(one.level, one.line);
     }
+}
+
+void ControllerDriver::tell_of_elections(const Changes& changes) const {
+    if (options_.events != nullptr) options_.events->count(changes);
+    if (options_.raft.log != nullptr) {
+        for (const BrokerNews& one : handover_news(controller_.image(), changes))
+            options_.raft.log->write(one.level, one.line);
+    }
+    const auto is_own_request = [this](const HandoverUpdate& one) {
+        return one.kind == HandoverUpdate::Kind::request && one.broker == options_.raft.self.id;
+    };
+    if (std::ranges::any_of(changes.handovers, is_own_request)) listener_.handover_requested();
 }
 
 void ControllerDriver::failed(const Error& why) {

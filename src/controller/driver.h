@@ -58,6 +58,8 @@ public:
     /// Who is asked from now on; kNoBroker: nobody for the moment. This node is named once its controller is
     /// active.
     virtual void controller_changed(BrokerId active) = 0;
+    /// This node's broker has a partition to hand over, and hears of it in the response to its next heartbeat.
+    virtual void handover_requested() {}
     /// The metadata log is lost (failed sync) or cannot be followed (unsupported record): say why
     /// and end the process.
     virtual void quorum_failed(const Error& why) = 0;
@@ -159,6 +161,7 @@ private:
     void publish(ImageReplay::Update update);
     void tell_of_brokers(const metadata::MetadataImage& before,
                          const metadata::MetadataChanges& changes) const;
+    void tell_of_elections(const Changes& changes) const;
     Task<> take_office(raft::Proposed own);
     Task<Status> prepare_office(raft::Proposed own);
     Task<Status> abort_open_transaction();

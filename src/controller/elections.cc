@@ -14,15 +14,27 @@
 
 namespace ottla::controller {
 
-PartitionGoal::PartitionGoal(const metadata::Partition& now)
+PartitionGoal::PartitionGoal(const metadata::Partition& now, Cause why)
     : replicas(now.replicas),
       removing(now.removing_replicas),
       adding(now.adding_replicas),
       isr(now.isr),
-      leader_recovery_state(now.leader_recovery_state) {}
+      leader_recovery_state(now.leader_recovery_state),
+      cause(why) {}
+
+PartitionGoal usual_goal(const ElectionView& view,
+                         const metadata::Topic& topic,
+                         const metadata::Partition& partition,
+                         Cause cause) {
+    PartitionGoal goal(partition, cause);
+    if (allows_unclean_elections(view, topic)) goal.election = Election::unclean;
+    return goal;
+}
 
 bool ElectionView::is_there(BrokerId broker) const {
-    if ((broker == leaving && lost_directories.empty()) || broker == kNoBroker) return false;
+    if (broker == kNoBroker) return false;
+    if (broker == staying) return true;
+    if (broker == leaving && lost_directories.empty()) return false;
     return broker == coming || is_active(image, broker);
 }
 
@@ -69,6 +81,29 @@ struct Target {
     std::vector<BrokerId> eligible;
     std::vector<BrokerId> last_known;
     int8_t recovery_state = 0;
+    /// The old leader has not been heard, and a broker that may lead has come back.
+    bool doubts_leader = false;
+};
+
+/// A candidate's place in an election. The smallest wins, and each field decides only if those above it are equal.
+struct Rank {
+    /// Another candidate is a leader that has yet to hand over.
+    bool displaces_staying_leader = false;
+    /// A handover takes any successor by now, and the leader has not reported this one.
+    bool lacks_records = false;
+    /// It is the leader whose disk is full.
+    bool is_full = false;
+    /// It is on a slow disk (slow_disks.h), and a candidate that is heard is not.
+    bool is_slow = false;
+    /// The election is a preferred one, and this is not the first replica.
+    bool is_not_preferred = false;
+    /// It is not the current leader, or that one is in doubt.
+    bool is_not_incumbent = false;
+    bool is_not_heard = false;
+    /// Among the replicas.
+    size_t position = 0;
+
+    auto operator<=>(const Rank&) const = default;
 };
 
 /// It is known to have the records.
@@ -130,38 +165,41 @@ void finish_reassignment(size_t needed, PartitionGoal& goal) {
     goal.adding.clear();
 }
 
+/// `successors`: null unless those that are not among them rank last.
 void choose_leader(const ElectionView& view,
                    const metadata::Partition& before,
                    const PartitionGoal& goal,
+                   const std::vector<BrokerId>* successors,
                    Target& target) {
     const auto& pool = target.isr.empty() ? target.eligible : target.isr;
     const auto may_lead = [&](BrokerId one) { return view.may_lead(before, one); };
-    const auto electable = [&](BrokerId one) {
+    const auto is_candidate = [&](BrokerId one) {
         return may_lead(one) && (holds(pool, one) || view.faults.planted("elect-outside-isr"));
     };
-    const auto first = [&goal](const auto& may) {
-        const auto found = std::ranges::find_if(goal.replicas, may);
-        return found == goal.replicas.end() ? kNoBroker : *found;
+    const auto is_fast = [&](BrokerId one) {
+        return is_candidate(one) && view.is_heard(one) && !view.is_slow(before, one);
     };
-    const bool prefers = goal.election == Election::preferred && electable(goal.replicas.front());
-    // Nobody knows whether that one is still there, and somebody came back who may lead.
-    const bool came_back = electable(view.coming) && !is_active(view.image, view.coming);
-    const bool doubtful = came_back && !view.is_heard(target.leader);
-    if (prefers || doubtful || !electable(target.leader)) {
-        target.leader =
-            prefers ? goal.replicas.front()
-                    : first([&](BrokerId one) { return electable(one) && view.is_heard(one); });
-        if (target.leader == kNoBroker) target.leader = first(electable);
+    target.doubts_leader = is_candidate(view.coming) && !is_active(view.image, view.coming) &&
+                           !view.is_heard(before.leader);
+    std::optional<Rank> best;
+    for (size_t position = 0; position < goal.replicas.size(); ++position) {
+        const BrokerId one = goal.replicas[position];
+        if (!is_candidate(one)) continue;
+        const bool leads = one == before.leader;
+        const Rank rank{
+            .displaces_staying_leader = view.staying != kNoBroker && one != view.staying,
+            .lacks_records = successors != nullptr && !leads && !holds(*successors, one),
+            .is_full = leads && goal.cause == Cause::full_disk,
+            .is_slow = view.is_slow(before, one) && std::ranges::any_of(goal.replicas, is_fast),
+            .is_not_preferred = goal.election == Election::preferred && position > 0,
+            .is_not_incumbent = !leads || target.doubts_leader,
+            .is_not_heard = !view.is_heard(one),
+            .position = position};
+        best = std::min(rank, best.value_or(rank));
     }
-    if (target.leader != kNoBroker && view.is_slow(before, target.leader)) {
-        const auto is_faster = [&](BrokerId one) {
-            return electable(one) && view.is_heard(one) && !view.is_slow(before, one);
-        };
-        // A preferred election on a slow disk leaves the leader as it is.
-        const bool stays = std::ranges::count(goal.replicas, before.leader) > 0 && is_faster(before.leader);
-        const BrokerId faster = stays ? before.leader : first(is_faster);
-        if (faster != kNoBroker) target.leader = faster;
-    }
+    target.leader = best ? goal.replicas[best->position] : kNoBroker;
+
+    // Without a candidate, only a replica that may lack committed records can lead.
     const bool last_resort = view.image.keeps_eligible_replicas() && pool.empty() &&
                              before.last_known_eligible.size() == 1 &&
                              may_lead(before.last_known_eligible.front());
@@ -170,8 +208,9 @@ void choose_leader(const ElectionView& view,
         target.recovery_state = 1;
     }
     if (target.leader == kNoBroker && goal.election == Election::unclean) {
-        target.leader = first(may_lead);
-        if (target.leader == kNoBroker) return;
+        const auto first = std::ranges::find_if(goal.replicas, may_lead);
+        if (first == goal.replicas.end()) return;
+        target.leader = *first;
         target.recovery_state = 1;
         target.isr.clear();
         target.eligible.clear();
@@ -235,32 +274,43 @@ void set_replicas(const ElectionView& view,
     if (one_left && record.leader == kLeaderUnchanged) record.leader = before.leader.value();
 }
 
-}  // namespace
+/// A partition as a decision would leave it.
+struct Outcome {
+    PartitionGoal goal;
+    Target target;
+};
 
-std::optional<protocol::PartitionChangeRecord> change_partition(
-    const ElectionView& view,
-    const metadata::Topic& topic,
-    PartitionIndex index,
-    const metadata::Partition& partition,
-    PartitionGoal goal) {
+Outcome outcome_of(const ElectionView& view,
+                   const metadata::Topic& topic,
+                   const metadata::Partition& partition,
+                   PartitionGoal goal,
+                   const std::vector<BrokerId>* successors = nullptr) {
     const bool elr = view.image.keeps_eligible_replicas();
     drop_absent(view, topic, partition, goal.isr);
     const int32_t min_isr = configured_min_isr(view, topic);
     const auto needed = static_cast<size_t>(metadata::effective_min_isr(partition, min_isr));
-    finish_reassignment(static_cast<size_t>(min_isr), goal);
+    if (!holds(goal.removing, view.staying))
+        finish_reassignment(static_cast<size_t>(min_isr), goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
     if (elr) update_eligible(view, partition, needed, target);
     std::erase_if(target.eligible, [&goal](BrokerId one) { return !holds(goal.replicas, one); });
-    choose_leader(view, partition, goal, target);
+    choose_leader(view, partition, goal, successors, target);
     // A leader that is enough by itself commits without the other eligible ones.
     if (target.isr.size() >= needed) target.eligible.clear();
     if (elr) update_last_known(partition, target);
     if (!view.faults.planted("elect-outside-isr")) check_target(view, partition, goal, target);
+    return {std::move(goal), std::move(target)};
+}
 
+std::optional<protocol::PartitionChangeRecord> record_of(const ElectionView& view,
+                                                         const PartitionId& id,
+                                                         const metadata::Partition& partition,
+                                                         const Outcome& outcome) {
+    const Target& target = outcome.target;
     protocol::PartitionChangeRecord record;
-    record.partition_id = index.value();
-    record.topic_id = topic.id;
+    record.topic_id = id.first;
+    record.partition_id = id.second.value();
     const protocol::PartitionChangeRecord unchanged = record;
     if (target.leader != partition.leader) record.leader = target.leader.value();
     if (target.isr != partition.isr) record.isr = numbers(target.isr);
@@ -273,18 +323,116 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     if (target.recovery_state != partition.leader_recovery_state) {
         record.leader_recovery_state = target.recovery_state;
     }
-    set_replicas(view, partition, goal, record);
+    set_replicas(view, partition, outcome.goal, record);
     if (record == unchanged) return std::nullopt;
     return record;
 }
 
-std::optional<protocol::PartitionChangeRecord> elect(const ElectionView& view,
-                                                     const metadata::Topic& topic,
-                                                     PartitionIndex index,
-                                                     const metadata::Partition& partition) {
-    PartitionGoal goal(partition);
-    if (allows_unclean_elections(view, topic)) goal.election = Election::unclean;
-    return change_partition(view, topic, index, partition, std::move(goal));
+/// The replica is online on a broker that is not fenced, although it may be stopping.
+bool is_running(const ElectionView& view, const metadata::Partition& partition, BrokerId broker) {
+    return view.image.is_alive(broker) &&
+           serves(*view.image.broker(broker), partition.directory_of(broker));
+}
+
+/// Whether the outcome replaces a leader that has not failed.
+bool is_planned_move(const ElectionView& view,
+                     const metadata::Partition& partition,
+                     const Outcome& outcome) {
+    const BrokerId leader = partition.leader;
+    if (outcome.target.leader == leader || !is_running(view, partition, leader)) return false;
+    const bool fails = leader == view.leaving && !is_planned(outcome.goal.cause) &&
+                       !view.may_lead(partition, leader);
+    return !fails && !outcome.target.doubts_leader;
+}
+
+/// Any decision can uncover a planned move: a follower that joins the ISR may complete a reassignment, for example.
+Cause cause_of_move(const ElectionView& view,
+                    const metadata::Partition& partition,
+                    const Outcome& outcome) {
+    const Cause stated = outcome.goal.cause;
+    if (!view.is_there(partition.leader)) return Cause::shutdown;
+    if (stated == Cause::full_disk) return stated;
+    if (view.is_slow(partition, partition.leader) &&
+        !view.is_slow(partition, outcome.target.leader))
+        return Cause::slow_disk;
+    return is_planned(stated) && !is_mandatory(stated) ? stated : Cause::reassignment;
+}
+
+/// Whether the next leader has every record that the current one has acknowledged. If nobody can lead now, the next
+/// leader is the first to return, so all that still fetch need them.
+bool keeps_records(const ElectionView& view,
+                   const metadata::Partition& partition,
+                   const Outcome& outcome,
+                   const std::vector<BrokerId>& successors) {
+    if (outcome.target.leader != kNoBroker) return holds(successors, outcome.target.leader);
+    const auto has_records = [&](BrokerId one) {
+        return one == partition.leader || !is_running(view, partition, one) ||
+               holds(successors, one);
+    };
+    return std::ranges::all_of(partition.isr, has_records) &&
+           std::ranges::all_of(partition.eligible, has_records);
+}
+
+HandoverProgress handover_progress(const ElectionView& view,
+                                   BrokerId leader,
+                                   const PartitionGoal& goal) {
+    if (goal.progress && goal.progress->leader == leader) return *goal.progress;
+    return {.leader = leader,
+            .takes_part = view.sessions != nullptr &&
+                          view.sessions->may_hand_over(*view.image.broker(leader))};
+}
+
+}  // namespace
+
+PartitionChange change_partition(const ElectionView& view,
+                                 const metadata::Topic& topic,
+                                 PartitionIndex index,
+                                 const metadata::Partition& partition,
+                                 PartitionGoal goal) {
+    PartitionChange change{.partition = {topic.id, index}, .cause = goal.cause};
+    const auto carry_out = [&](const Outcome& outcome) {
+        change.record = record_of(view, change.partition, partition, outcome);
+        change.leader = outcome.target.leader;
+        change.elects = change.leader != kNoBroker && change.leader != partition.leader;
+        return change;
+    };
+    const Outcome wanted = outcome_of(view, topic, partition, goal);
+    if (!is_planned_move(view, partition, wanted)) return carry_out(wanted);
+
+    change.cause = cause_of_move(view, partition, wanted);
+    const HandoverProgress progress = handover_progress(view, partition.leader, goal);
+    if (!progress.takes_part || view.faults.planted("elect-before-handover") ||
+        keeps_records(view, partition, wanted, progress.successors))
+        return carry_out(wanted);
+    if (progress.accepts_any) {
+        const Outcome other = outcome_of(view, topic, partition, goal, &progress.successors);
+        if (other.target.leader != partition.leader &&
+            holds(progress.successors, other.target.leader))
+            return carry_out(other);
+    }
+    // The topic's owner has accepted what an unclean election loses.
+    const bool goes_on =
+        is_mandatory(change.cause) || wanted.target.recovery_state > goal.leader_recovery_state;
+    change.is_forced = goes_on && progress.time_announced >= handover_timeout(change.cause);
+    if (change.is_forced) return carry_out(wanted);
+
+    change.leader = wanted.target.leader;
+    change.awaited = partition.leader;
+    if (!holds(goal.replicas, partition.leader)) return change;
+    ElectionView meanwhile = view;
+    meanwhile.staying = partition.leader;
+    change.record = record_of(view, change.partition, partition,
+                              outcome_of(meanwhile, topic, partition, std::move(goal)));
+    return change;
+}
+
+PartitionChange elect(const ElectionView& view,
+                      const metadata::Topic& topic,
+                      PartitionIndex index,
+                      const metadata::Partition& partition,
+                      Cause cause) {
+    return change_partition(view, topic, index, partition,
+                            usual_goal(view, topic, partition, cause));
 }
 
 namespace {
@@ -310,13 +458,11 @@ bool waits(const ElectionView& view, const metadata::Partition& partition) {
 
 }  // namespace
 
-void append_elections(const ElectionView& view, std::vector<protocol::MetadataRecord>& records) {
+void append_elections(const ElectionView& view, Cause cause, Changes& changes) {
     for (const auto& [id, topic] : view.image.topics_by_id) {
         for (const auto& [index, partition] : topic->partitions) {
             if (!leaves(view, *partition) && !waits(view, *partition)) continue;
-            if (auto change = elect(view, *topic, index, *partition)) {
-                records.emplace_back(*std::move(change));
-            }
+            changes.add(elect(view, *topic, index, *partition, cause));
         }
     }
 }

@@ -16,7 +16,8 @@
 // last leader does, marked as recovering. Without the feature elections are clean, unless somebody
 // asks for an unclean one or the topic allows them (unclean.leader.election.enable).
 //
-// A replica on a slow disk (slow_disks.h) leads only if no other member of the ISR can.
+// The candidates are ranked by `Rank` in elections.cc. Every election states its cause. A leader that has not failed is
+// replaced only after a handover (handovers.h): until then it keeps its leadership and its place in the ISR.
 //
 // A change of replicas (KIP-455) passes through here too: the new ones are added first, and what is to
 // go leaves when all of them are in sync.
@@ -28,6 +29,7 @@
 #include <vector>
 
 #include "controller/broker_sessions.h"
+#include "controller/decision.h"
 #include "metadata/image.h"
 #include "metadata/slow_disks.h"
 #include "ottla/test_faults.h"
@@ -54,6 +56,8 @@ struct ElectionView {
     TestFaults faults = {};
     /// Null: there are none.
     const metadata::SlowDisks* slow_disks = nullptr;
+    /// A leader that has yet to hand over. It may lead even if it is stopping.
+    BrokerId staying = kNoBroker;
 
     [[nodiscard]] bool may_lead(const metadata::Partition& partition, BrokerId broker) const;
     /// Registered, active, and not one that leaves with all its replicas.
@@ -71,9 +75,21 @@ enum class Election : uint8_t {
     unclean,  ///< as in order; with nobody in sync left the first live replica, and records may be lost
 };
 
+/// How far a leader has come with the handover of one partition.
+struct HandoverProgress {
+    BrokerId leader = kNoBroker;
+    /// Apache Kafka and Ottla up to 0.5.0 do not, and are replaced at once.
+    bool takes_part = true;
+    /// They have every record that the leader has acknowledged by itself.
+    std::vector<BrokerId> successors{};
+    /// Otherwise the election waits for the first in the ranking.
+    bool accepts_any = false;
+    Duration time_announced{};
+};
+
 /// What a partition is to become. Whoever wants a change begins with the partition as it is.
 struct PartitionGoal {
-    explicit PartitionGoal(const metadata::Partition& now);
+    PartitionGoal(const metadata::Partition& now, Cause why);
 
     std::vector<BrokerId> replicas;
     std::vector<BrokerId> removing;
@@ -81,24 +97,33 @@ struct PartitionGoal {
     std::vector<BrokerId> isr;
     int8_t leader_recovery_state;
     Election election = Election::in_order;
+    Cause cause;
+    /// Only handovers.cc sets it.
+    std::optional<HandoverProgress> progress;
 };
 
-/// The record that takes the partition there, as far as it can go now; nothing if it is there.
-std::optional<protocol::PartitionChangeRecord> change_partition(
-    const ElectionView& view,
-    const metadata::Topic& topic,
-    PartitionIndex index,
-    const metadata::Partition& partition,
-    PartitionGoal goal);
+/// The partition as it is, with an unclean election if its topic allows them.
+PartitionGoal usual_goal(const ElectionView& view,
+                         const metadata::Topic& topic,
+                         const metadata::Partition& partition,
+                         Cause cause);
 
-/// The change that this partition needs, nothing if it is fine as it is.
-std::optional<protocol::PartitionChangeRecord> elect(const ElectionView& view,
-                                                     const metadata::Topic& topic,
-                                                     PartitionIndex index,
-                                                     const metadata::Partition& partition);
+/// Takes the partition towards the goal, as far as it can go now.
+PartitionChange change_partition(const ElectionView& view,
+                                 const metadata::Topic& topic,
+                                 PartitionIndex index,
+                                 const metadata::Partition& partition,
+                                 PartitionGoal goal);
+
+/// change_partition with the usual goal.
+PartitionChange elect(const ElectionView& view,
+                      const metadata::Topic& topic,
+                      PartitionIndex index,
+                      const metadata::Partition& partition,
+                      Cause cause);
 
 /// Of every partition that `leaving` or `coming` makes a difference to.
-void append_elections(const ElectionView& view, std::vector<protocol::MetadataRecord>& records);
+void append_elections(const ElectionView& view, Cause cause, Changes& changes);
 
 /// min.insync.replicas of this topic.
 int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topic);

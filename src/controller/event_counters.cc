@@ -4,11 +4,44 @@
 namespace ottla::controller {
 
 EventCounters::EventCounters(Metrics& metrics)
-    : fencings_(metrics.counter("ottla_broker_fencings_total",
+    : metrics_(metrics),
+      fencings_(metrics.counter("ottla_broker_fencings_total",
                                 "Brokers that were fenced outside a controlled shutdown.")),
       elections_(metrics.counter("ottla_leader_elections_total", "Partition leaders elected.")),
       unclean_elections_(metrics.counter("ottla_unclean_leader_elections_total",
-                                         "Elections that may have lost acknowledged records.")) {}
+                                         "Elections that may have lost acknowledged records.")) {
+    // An alert on an increase needs the series before the first event.
+    for (size_t i = 0; i < kCauseNames.size(); ++i) {
+        const auto cause = static_cast<Cause>(i);
+        (void)counter_of(ElectionOutcome::elected, cause);
+        if (!is_planned(cause)) continue;
+        (void)counter_of(is_mandatory(cause) ? ElectionOutcome::forced : ElectionOutcome::dropped,
+                         cause);
+    }
+}
+
+Counter& EventCounters::counter_of(ElectionOutcome outcome, Cause cause) {
+    Counter*& counter = by_cause_[{outcome, cause}];
+    if (counter != nullptr) return *counter;
+    const std::string label = "cause=\"" + std::string(cause_name(cause)) + '"';
+    if (outcome == ElectionOutcome::elected) {
+        counter = &metrics_.counter("ottla_leader_changes_total",
+                                    "Partition leaders elected, by cause.", label);
+    } else if (outcome == ElectionOutcome::dropped) {
+        counter = &metrics_.counter("ottla_handovers_dropped_total",
+                                    "Optional leader changes whose handover timed out.", label);
+    } else {
+        counter = &metrics_.counter(
+            "ottla_handover_failures_total",
+            "Handovers that timed out and went on, which may lose records with acks=1.", label);
+    }
+    return *counter;
+}
+
+void EventCounters::count(const Changes& changes) {
+    for (const auto& [kind, tally] : changes.elections)
+        counter_of(kind.first, kind.second).add(tally.count);
+}
 
 bool is_unclean_election(const metadata::Partition& before, const metadata::Partition& after) {
     return before.leader_recovery_state == 0 && after.leader_recovery_state != 0 &&

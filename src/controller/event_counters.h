@@ -3,6 +3,7 @@
 // on one node, and a replay of the log counts nothing. pure
 #pragma once
 
+#include "controller/decision.h"
 #include "metadata/delta.h"
 #include "ottla/metrics.h"
 
@@ -15,8 +16,14 @@ public:
     void count(const metadata::MetadataImage& before,
                const metadata::MetadataImage& after,
                const metadata::MetadataChanges& changes);
+    /// The causes are not in the metadata, so they are counted when a decision is proposed.
+    void count(const Changes& changes);
 
 private:
+    Counter& counter_of(ElectionOutcome outcome, Cause cause);
+
+    Metrics& metrics_;
+    std::map<std::pair<ElectionOutcome, Cause>, Counter*> by_cause_;
     Counter& fencings_;
     Counter& elections_;
     Counter& unclean_elections_;

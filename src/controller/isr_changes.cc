@@ -106,7 +106,7 @@ Told alter_one(const ElectionView& view,
                const metadata::Topic& topic,
                const Wanted& wanted,
                int16_t version,
-               std::vector<protocol::MetadataRecord>& records) {
+               Changes& changes) {
     Told told;
     told.partition_index = wanted.partition_index;
     const auto refuse = [&told](ErrorCode code) {
@@ -123,21 +123,22 @@ Told alter_one(const ElectionView& view,
 
     CHECK(now->leader == view.coming && now->partition_epoch == wanted.partition_epoch,
           "only the leader changes the ISR, and only of the state that it knows");
-    PartitionGoal goal(*now);
+    // A reassignment that this completes is the only reason to replace the leader that asks.
+    PartitionGoal goal = usual_goal(view, topic, *now, Cause::reassignment);
     goal.isr.clear();
     for (const auto& state : isr) goal.isr.emplace_back(state.broker_id);
     goal.leader_recovery_state = wanted.leader_recovery_state;
-    if (allows_unclean_elections(view, topic)) goal.election = Election::unclean;
-    auto change = change_partition(view, topic, index, *now, std::move(goal));
+    PartitionChange change = change_partition(view, topic, index, *now, std::move(goal));
     // A leader proposes the current ISR in order to make its earlier requests void (docs/adr/0104).
-    if (!change && !view.faults.ignore_unchanged_isr) {
-        change = {.partition_id = index.value(), .topic_id = topic.id};
+    if (!change.record && !view.faults.ignore_unchanged_isr) {
+        change.record = {.partition_id = index.value(), .topic_id = topic.id};
     }
-    if (change) records.emplace_back(*change);
-    const bool moved =
-        change && change->leader != kLeaderUnchanged && change->leader != now->leader.value();
-    if (moved) return refuse(ErrorCode::new_leader_elected);
-    describe(*now, change, told);
+    if (change.elects) {
+        told.error_code = wire_code(ErrorCode::new_leader_elected);
+    } else {
+        describe(*now, change.record, told);
+    }
+    changes.add(std::move(change));
     return told;
 }
 
@@ -154,8 +155,7 @@ Decision<AlterPartitionResponse> alter_partition(const ElectionView& view,
         const metadata::TopicPtr known = view.image.topic(topic.topic_id);
         for (const Wanted& wanted : topic.partitions) {
             if (known != nullptr) {
-                of_topic.partitions.push_back(
-                    alter_one(view, *known, wanted, version, decision.records));
+                of_topic.partitions.push_back(alter_one(view, *known, wanted, version, decision));
                 continue;
             }
             Told& told = of_topic.partitions.emplace_back();

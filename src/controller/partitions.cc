@@ -17,7 +17,6 @@
 namespace ottla::controller {
 namespace {
 
-using metadata::kLeaderUnchanged;
 using protocol::CreatePartitionsRequest;
 using protocol::CreatePartitionsResponse;
 using protocol::ElectLeadersRequest;
@@ -131,7 +130,7 @@ Status elect_one(const ElectionView& view,
                  Election election,
                  const std::string& name,
                  int32_t index,
-                 MetadataRecords& records) {
+                 Changes& changes) {
     const metadata::TopicPtr topic = view.image.topic(name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
@@ -151,25 +150,41 @@ Status elect_one(const ElectionView& view,
     }
     if (!prefers)
         TRY_STATUS(metadata::check_unprotected(view.image, name, "get an unclean leader"));
-    PartitionGoal goal(*partition);
+    PartitionGoal goal(*partition, Cause::requested);
     goal.election = election;
-    auto change =
+    PartitionChange change =
         change_partition(view, *topic, PartitionIndex{index}, *partition, std::move(goal));
-    const BrokerId elected{change ? change->leader : kLeaderUnchanged};
-    if (prefers ? elected != partition->replicas.front() : elected.value() < 0) {
+    if (prefers ? change.leader != partition->replicas.front() : change.leader == kNoBroker) {
         return prefers ? fail(ErrorCode::preferred_leader_not_available,
                               "The preferred leader is fenced, shutting down, on a slow disk or not "
                               "in the ISR.")
                        : fail(ErrorCode::eligible_leaders_not_available,
                               "No replica of the partition is on a live broker.");
     }
-    if (records.size() >= kMaxRecordsPerRequest) {
+    if (changes.records.size() + changes.handovers.size() >= kMaxRecordsPerRequest) {
         return fail(ErrorCode::policy_violation,
                     fmt::format("Cannot elect more than {} leaders in a single request.",
                                 kMaxRecordsPerRequest));
     }
-    records.emplace_back(*std::move(change));
+    changes.add(std::move(change));
     return {};
+}
+
+/// A preferred election has succeeded only if its handover has.
+void report_dropped_handovers(const metadata::MetadataImage& image,
+                              ElectLeadersResponse& response) {
+    for (auto& topic : response.replica_election_results) {
+        for (auto& result : topic.partition_result) {
+            const metadata::Partition* const partition =
+                image.partition(topic.topic, PartitionIndex{result.partition_id});
+            if (result.error_code != 0 || partition == nullptr ||
+                partition->leader == partition->replicas.front())
+                continue;
+            result.error_code = wire_code(ErrorCode::preferred_leader_not_available);
+            result.error_message =
+                "The preferred leader did not catch up with the current leader in time.";
+        }
+    }
 }
 
 ElectLeadersResponse::PartitionResult result_of(int32_t index, const Status& elected) {
@@ -189,7 +204,7 @@ void elect_everywhere(const ElectionView& view,
         ElectLeadersResponse::ReplicaElectionResult of_topic;
         of_topic.topic = name;
         for (const auto& [index, partition] : topic->partitions) {
-            const Status elected = elect_one(view, election, name, index.value(), decision.records);
+            const Status elected = elect_one(view, election, name, index.value(), decision);
             if (!elected && elected.error().code == ErrorCode::election_not_needed) continue;
             of_topic.partition_result.push_back(result_of(index.value(), elected));
         }
@@ -210,6 +225,7 @@ Decision<ElectLeadersResponse> elect_leaders(const ElectionView& view,
     }
     const auto election =
         request.election_type == kPreferred ? Election::preferred : Election::unclean;
+    if (election == Election::preferred) decision.conclude = report_dropped_handovers;
     if (!request.topic_partitions) {
         elect_everywhere(view, election, decision);
         return decision;
@@ -218,7 +234,7 @@ Decision<ElectLeadersResponse> elect_leaders(const ElectionView& view,
         auto& of_topic = decision.response.replica_election_results.emplace_back();
         of_topic.topic = topic.topic;
         for (const int32_t index : topic.partitions) {
-            const Status elected = elect_one(view, election, topic.topic, index, decision.records);
+            const Status elected = elect_one(view, election, topic.topic, index, decision);
             of_topic.partition_result.push_back(result_of(index, elected));
         }
     }

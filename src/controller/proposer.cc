@@ -2,6 +2,7 @@
 #include "controller/proposer.h"
 
 #include "base/settings/quotas.h"
+#include "base/time_slice.h"
 #include "base/uuid.h"
 #include "controller/decision_batches.h"
 #include "controller/delegation_tokens.h"
@@ -71,12 +72,14 @@ Proposer::Proposer(Runtime& runtime,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
-                   const raft::RaftOptions& options)
+                   const raft::RaftOptions& options,
+                   std::function<void(const Changes&)> on_elections)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),
       raft_(raft),
       log_(options.log),
+      on_elections_(std::move(on_elections)),
       quotas_(quota_windows(settings)),
       started_(runtime.now()),
       lock_(runtime, 1),
@@ -123,6 +126,7 @@ Task<Status> Proposer::load(metadata::ImagePtr committed, LeaderEpoch epoch) {
         const bool was_large = is_cluster_large();
         metadata::MetadataImage replaced = controller_.image();
         controller_.load_image(*committed);
+        controller_.set_handovers(HandoverTable(epoch));
         if (was_large) destroy_on_worker(runtime_, gate_, std::move(replaced));
         co_await index_topic_names();
     }
@@ -161,7 +165,30 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
     if (decision) written = co_await write(*decision, epoch);
     lock_.give_back(1);
     if (is_administration) administration_lock_.give_back(1);
+    if (decision && written && decision->conclude) {
+        co_await conclude(*decision, epoch);
+        if (!check_leader(epoch)) {
+            co_return fail(*written ? ErrorCode::request_timed_out : ErrorCode::not_controller,
+                           "the active controller has changed during a handover");
+        }
+    }
     co_return co_await wait_for_commit(std::move(decision), std::move(written));
+}
+
+Task<> Proposer::conclude(EncodedDecision& decision, LeaderEpoch epoch) {
+    constexpr Duration kCheckInterval = std::chrono::milliseconds(5);
+    // A handover has its own deadline, but its leader may be silent, or stopping beside a slow disk.
+    const Instant deadline = runtime_.now() + std::chrono::seconds(20);
+    TimeSlice slice(runtime_);
+    for (const HandoverUpdate& handover : decision.handovers) {
+        if (slice.is_over()) co_await slice.yield();
+        while (controller_.handovers().is_running(handover) && check_leader(epoch) &&
+               runtime_.now() < deadline)
+            (void)co_await runtime_.sleep_for(kCheckInterval);
+    }
+    auto work = [&decision, image = controller_.image()] { return decision.conclude(image); };
+    decision.answer =
+        co_await run_on_worker(runtime_, work, decision.handovers.size() > max_inline_records_);
 }
 
 /// A broker sends its next heartbeat only after the response, so the time that it waits here is not silence.
@@ -187,7 +214,7 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
                         ? decide_heartbeat_on_worker(request, heartbeat, epoch)
                         : decide_request(controller_, request, epoch, /*on_worker=*/false);
     Result<EncodedDecision> decision = co_await std::move(deciding);
-    CHECK(has_lock || !decision || decision->records.empty(), "only the lock's holder writes");
+    CHECK(has_lock || !decision || decision->empty(), "only the lock's holder writes");
     sessions.hold_response(broker, broker_epoch);
     Result<bool> written = false;
     if (decision) written = co_await write(*decision, epoch);
@@ -225,7 +252,7 @@ Task<Result<EncodedDecision>> Proposer::decide_heartbeat_on_worker(
 
 Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
-    EncodedDecision step{.atomic = false};
+    EncodedDecision step{{}, {}, /*atomic=*/false};
     if (check_leader(epoch)) {
         const Instant now = runtime_.now();
         controller_.sessions().advance(now);
@@ -233,8 +260,8 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         std::optional<Controller> copy;
         if (is_cluster_large()) copy.emplace(controller_.copy_for_elections());
         auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
-        step.records = co_await run_on_worker(runtime_, next, copy.has_value());
-        const bool is_due = step.records.empty() && maintenance.trash_due(controller_) <= now;
+        static_cast<Changes&>(step) = co_await run_on_worker(runtime_, next, copy.has_value());
+        const bool is_due = step.empty() && maintenance.trash_due(controller_) <= now;
         const ClusterTime time = is_due ? cluster_time() : ClusterTime();
         if (time.earliest) {
             // It reads only the image and the settings, which the lock protects.
@@ -252,7 +279,7 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
 }
 
 Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch) {
-    EncodedDecision decision{.records = std::move(records), .atomic = false};
+    EncodedDecision decision{{.records = std::move(records)}, {}, /*atomic=*/false};
     (void)co_await lock_.take(1);
     const Result<bool> written = co_await write(decision, epoch);
     lock_.give_back(1);
@@ -260,11 +287,10 @@ Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, Le
     co_return Status();
 }
 
-Task<Status> Proposer::propose_atomically(
-    std::move_only_function<std::vector<protocol::MetadataRecord>()> decide, LeaderEpoch epoch) {
+Task<Status> Proposer::propose_atomically(std::move_only_function<Changes()> decide,
+                                          LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
-    EncodedDecision decision{.atomic = true};
-    if (check_leader(epoch)) decision.records = decide();
+    EncodedDecision decision{check_leader(epoch) ? decide() : Changes()};
     const Result<bool> written = co_await write(decision, epoch);
     lock_.give_back(1);
     if (!written) co_return std::unexpected(written.error());
@@ -292,13 +318,34 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
 
 Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch) {
     CO_TRY_STATUS(check_leader(epoch));
-    std::vector<protocol::MetadataRecord> records = std::exchange(decision.records, {});
-    if (records.empty()) co_return false;
+    if (decision.empty()) co_return false;
+    auto update = [&decision, table = controller_.handovers()]() mutable {
+        table.apply(decision.handovers);
+        return std::move(table);
+    };
+    HandoverTable handovers =
+        co_await run_on_worker(runtime_, update, decision.handovers.size() > max_inline_records_);
+    auto writing = write_records(std::exchange(decision.records, {}), decision.atomic,
+                                 std::move(handovers), epoch);
+    CO_TRY(const bool has_proposed, co_await std::move(writing));
+    if (!decision.elections.empty() || !decision.handovers.empty()) on_elections_(decision);
+    co_return has_proposed;
+}
+
+Task<Result<bool>> Proposer::write_records(std::vector<protocol::MetadataRecord> records,
+                                           bool is_atomic,
+                                           HandoverTable handovers,
+                                           LeaderEpoch epoch) {
+    CO_TRY_STATUS(check_leader(epoch));
+    if (records.empty()) {
+        controller_.set_handovers(std::move(handovers));
+        co_return false;
+    }
     const DecisionOptions options{.base = raft_.raft().log_end(),
                                   .epoch = epoch,
                                   .timestamp = runtime_.wall_time(),
                                   .metadata_version = controller_.image().metadata_version(),
-                                  .is_atomic = decision.atomic,
+                                  .is_atomic = is_atomic,
                                   .limits = limits_};
     auto prepare = [&] { return prepare_write(controller_, records, options); };
     const bool is_long = records.size() > max_inline_records_;
@@ -312,6 +359,7 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch)
     }
     metadata::MetadataImage replaced = controller_.image();
     controller_.adopt(prepared.transition);
+    controller_.set_handovers(std::move(handovers));
     const size_t freed =
         metadata::replaced_entries(replaced, controller_.image(), prepared.transition.changes);
     if (is_long || freed > max_inline_records_) {

@@ -8,7 +8,7 @@
 //     That worker may also change the index of topic names, which is only used under the lock.
 //     The broker sessions change at any time, so a worker gets a copy of them.
 //   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
-//   - All batches of a decision are proposed in one step.
+//   - All batches of a decision are proposed in one step, in which its handovers change too.
 //   - A broker's request waits for at most one administrative request, and a heartbeat that changes nothing
 //     for none.
 // Belongs to the control shard.
@@ -32,13 +32,15 @@ std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk
 /// Every call fails with not_controller, and has proposed nothing, unless this node leads `epoch`.
 class Proposer {
 public:
-    /// Background work runs inside `gate`.
+    /// Background work runs inside `gate`. `on_elections` hears of each decision with elections or handovers, once it
+    /// is proposed. The records are gone by then.
     Proposer(Runtime& runtime,
              Gate& gate,
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
-             const raft::RaftOptions& options);
+             const raft::RaftOptions& options,
+             std::function<void(const Changes&)> on_elections);
 
     /// The node keeps it up to date (node/quorum/clock_watch.h). These two work without an epoch.
     [[nodiscard]] Clocks& clocks() { return clocks_; }
@@ -56,8 +58,7 @@ public:
     /// For records that no other decision can invalidate.
     Task<Status> propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch);
     /// Calls `decide` under the lock. Its records take effect together.
-    Task<Status> propose_atomically(
-        std::move_only_function<std::vector<protocol::MetadataRecord>()> decide, LeaderEpoch epoch);
+    Task<Status> propose_atomically(std::move_only_function<Changes()> decide, LeaderEpoch epoch);
 
 private:
     [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
@@ -80,6 +81,12 @@ private:
     /// Under the lock. It takes the decision's records, and does not suspend after it has proposed them.
     /// False: there were none.
     Task<Result<bool>> write(EncodedDecision& decision, LeaderEpoch epoch);
+    Task<Result<bool>> write_records(std::vector<protocol::MetadataRecord> records,
+                                     bool is_atomic,
+                                     HandoverTable handovers,
+                                     LeaderEpoch epoch);
+    /// Without a lock. Waits for the handovers that an administrative request has asked for, and sets its response.
+    Task<> conclude(EncodedDecision& decision, LeaderEpoch epoch);
     Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Result<bool> written);
 
     Runtime& runtime_;
@@ -87,6 +94,7 @@ private:
     Controller& controller_;
     raft::RaftDriver& raft_;
     Logger* log_;
+    std::function<void(const Changes&)> on_elections_;
     Instant next_warning_;
     MutationQuotas quotas_;
     Clocks clocks_;

@@ -12,6 +12,12 @@
 
 namespace ottla::controller {
 
+/// The partition as it was before its reassignment.
+Result<PartitionGoal> cancellation_goal(const ElectionView& view,
+                                        const metadata::Topic& topic,
+                                        PartitionIndex index,
+                                        const metadata::Partition& partition);
+
 Decision<protocol::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
     const ElectionView& view, const protocol::AlterPartitionReassignmentsRequest& request);
 

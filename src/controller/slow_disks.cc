@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "base/uuid.h"
-#include "controller/decision.h"
 #include "controller/placement.h"
 #include "metadata/extensions.h"
 #include "metadata/isr_limits.h"
@@ -61,25 +60,6 @@ std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& br
     return wanted;
 }
 
-/// By this controller's min.insync.replicas, which can differ from the leader's.
-bool needs_slow_replica(const ElectionView& view,
-                        const metadata::Topic& topic,
-                        const metadata::Partition& partition,
-                        BrokerId stopping) {
-    const auto rack_of = [&view](BrokerId one) {
-        return metadata::IsrLimits::rack_of(view.image.broker(one));
-    };
-    metadata::IsrLimits limits(static_cast<size_t>(
-        metadata::effective_min_isr(partition, configured_min_isr(view, topic))));
-    for (const BrokerId one : partition.isr) {
-        if (one != stopping && view.is_there(one)) limits.add_member(rack_of(one));
-    }
-    return std::ranges::any_of(partition.replicas, [&](BrokerId one) {
-        return !partition.in_isr(one) && view.is_slow(partition, one) && view.is_there(one) &&
-               limits.needs(rack_of(one));
-    });
-}
-
 }  // namespace
 
 std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view) {
@@ -109,34 +89,26 @@ std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view
     return records;
 }
 
-std::vector<protocol::MetadataRecord> move_slow_leaders(const ElectionView& view) {
-    std::vector<protocol::MetadataRecord> records;
-    for (const auto& [id, topic] : view.image.topics_by_id) {
-        for (const auto& [index, partition] : topic->partitions) {
-            if (partition->isr.size() < 2 || !view.is_slow(*partition, partition->leader)) continue;
-            // A stopping broker moves them itself.
-            const auto is_there = [&view](BrokerId one) { return view.is_there(one); };
-            if (!std::ranges::all_of(partition->isr, is_there)) continue;
-            if (auto change = elect(view, *topic, index, *partition))
-                records.emplace_back(*std::move(change));
-            if (records.size() >= kMaxRecordsPerRequest) return records;
-        }
-    }
-    return records;
-}
-
-bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stopping) {
-    if (view.slow_disks->empty() || view.faults.planted("stop-before-slow-replica") ||
-        view.sessions->time_leaving(stopping) >= kMaxWaitForSlowReplicas)
+bool needs_slow_replica(const ElectionView& view,
+                        const metadata::Topic& topic,
+                        const metadata::Partition& partition,
+                        BrokerId stopping) {
+    if (view.slow_disks == nullptr || view.slow_disks->empty() ||
+        view.faults.planted("stop-before-slow-replica"))
         return false;
-    for (const auto& [id, topic] : view.image.topics_by_id) {
-        for (const auto& [index, partition] : topic->partitions) {
-            if (partition->in_isr(stopping.id) &&
-                needs_slow_replica(view, *topic, *partition, stopping.id))
-                return true;
-        }
+    const auto rack_of = [&view](BrokerId one) {
+        return metadata::IsrLimits::rack_of(view.image.broker(one));
+    };
+    metadata::IsrLimits limits(static_cast<size_t>(
+        metadata::effective_min_isr(partition, configured_min_isr(view, topic))));
+    for (const BrokerId one : partition.isr) {
+        if (one != stopping && view.is_there(one) && is_active(view.image, one))
+            limits.add_member(rack_of(one));
     }
-    return false;
+    return std::ranges::any_of(partition.replicas, [&](BrokerId one) {
+        return !partition.in_isr(one) && view.is_slow(partition, one) && view.is_there(one) &&
+               limits.needs(rack_of(one));
+    });
 }
 
 bool stays_for_slow_replica(const ElectionView& view,

@@ -2,7 +2,7 @@
 // The active controller's part in taking slow disks out of the way of producers (docs/adr/0240).
 //
 //   mark       a broker reports a disk as slow, while half of the other brokers commit much faster
-//   hand over  the partitions that are led from a marked disk get another leader (elections.h). The leaders then take
+//   hand over  the partitions that are led from a marked disk get another leader (handovers.h). The leaders then take
 //              the slow replicas out of their ISRs, and back in when they are needed (replication/replica_set.h)
 //   unmark     the broker no longer reports the disk. It waits with that, longer after each relapse
 //
@@ -10,7 +10,6 @@
 // pure
 #pragma once
 
-#include <chrono>
 #include <vector>
 
 #include "controller/elections.h"
@@ -18,16 +17,15 @@
 
 namespace ottla::controller {
 
-/// A slow replica needs several writes to learn of its new leader and to catch up.
-inline constexpr Duration kMaxWaitForSlowReplicas = std::chrono::seconds(12);
-
 /// The records that bring the marks in line with the brokers' reports. `view` has sessions.
 std::vector<protocol::MetadataRecord> update_slow_disks(const ElectionView& view);
-/// New leaders for the partitions that are led from a slow disk; as many as fit into one batch.
-std::vector<protocol::MetadataRecord> move_slow_leaders(const ElectionView& view);
-/// `stopping` should keep its roles a little longer, because a replica on a slow disk has to take its place in an ISR.
-bool awaits_slow_replicas(const ElectionView& view, const metadata::Broker& stopping);
-/// Meanwhile other changes of this partition leave `member` in the ISR. Only its own shutdown or fence removes it.
+/// A replica on a slow disk has to take the place of `stopping` in this ISR. It judges by this controller's
+/// min.insync.replicas, which can differ from the leader's.
+bool needs_slow_replica(const ElectionView& view,
+                        const metadata::Topic& topic,
+                        const metadata::Partition& partition,
+                        BrokerId stopping);
+/// Meanwhile other changes of this partition leave `member` in the ISR. Only its own handover or fence removes it.
 bool stays_for_slow_replica(const ElectionView& view,
                             const metadata::Topic& topic,
                             const metadata::Partition& partition,

@@ -64,10 +64,7 @@ void share_preference(std::map<BrokerId, size_t>& preferred, std::vector<BrokerI
     std::rotate(replicas.begin(), least, least + 1);
 }
 
-void grow(const ElectionView& view,
-          const metadata::Topic& topic,
-          size_t wanted,
-          MetadataRecords& records) {
+void grow(const ElectionView& view, const metadata::Topic& topic, size_t wanted, Changes& changes) {
     std::map<BrokerId, size_t> load;
     std::map<BrokerId, size_t> preferred;
     for (const auto& [index, partition] : topic.partitions) {
@@ -78,7 +75,7 @@ void grow(const ElectionView& view,
         // One that grows already may grow further.
         const bool moves_away = !partition->removing_replicas.empty();
         if (moves_away || partition->replicas.size() >= wanted) continue;
-        PartitionGoal goal(*partition);
+        PartitionGoal goal(*partition, Cause::reassignment);
         while (goal.replicas.size() < wanted) {
             const BrokerId next =
                 next_replica(view.image, least_loaded(view.image, load), goal.replicas);
@@ -90,60 +87,73 @@ void grow(const ElectionView& view,
         if (goal.adding == partition->adding_replicas) continue;
         std::ranges::sort(goal.adding);
         share_preference(preferred, goal.replicas);
-        if (auto change = change_partition(view, topic, index, *partition, std::move(goal))) {
-            records.emplace_back(*std::move(change));
-        }
+        changes.add(change_partition(view, topic, index, *partition, std::move(goal)));
     }
 }
 
 /// The leader that the partition should have, and can have now.
-std::optional<protocol::PartitionChangeRecord> better_leader(const ElectionView& view,
-                                                             const metadata::Topic& topic,
-                                                             PartitionIndex index,
-                                                             const metadata::Partition& partition) {
-    if (partition.leader == kNoBroker) return elect(view, topic, index, partition);
+PartitionChange better_leader(const ElectionView& view,
+                              const metadata::Topic& topic,
+                              PartitionIndex index,
+                              const metadata::Partition& partition) {
+    if (partition.leader == kNoBroker) return elect(view, topic, index, partition, Cause::recovery);
     const BrokerId preferred = partition.replicas.front();
     const bool possible = partition.in_isr(preferred) && view.may_lead(partition, preferred) &&
                           view.is_heard(preferred);
-    if (partition.leader == preferred || !possible) return std::nullopt;
-    PartitionGoal goal(partition);
+    if (partition.leader == preferred || !possible) return {};
+    PartitionGoal goal(partition, Cause::preferred);
     goal.election = Election::preferred;
     return change_partition(view, topic, index, partition, std::move(goal));
 }
 
+/// Moves the leaders that the metadata wants gone; as many as fit into one batch.
+Changes review_leaders(const ElectionView& view) {
+    Changes changes;
+    for (const auto& [id, topic] : view.image.topics_by_id) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (changes.records.size() >= kMaxRecordsPerRequest) return changes;
+            if (partition->isr.size() < 2) continue;
+            if (view.is_slow(*partition, partition->leader)) {
+                changes.add(elect(view, *topic, index, *partition, Cause::slow_disk));
+            } else if (std::ranges::count(partition->removing_replicas, partition->leader) > 0) {
+                changes.add(elect(view, *topic, index, *partition, Cause::reassignment));
+            }
+        }
+    }
+    return changes;
+}
+
 }  // namespace
 
-MetadataRecords grow_internal_topics(const ElectionView& view, const Settings& settings) {
+Changes grow_internal_topics(const ElectionView& view, const Settings& settings) {
     size_t active = 0;
     for (const auto& [id, broker] : view.image.brokers) {
         active += takes_replicas(view.image, id) ? 1 : 0;
     }
-    MetadataRecords records;
+    Changes changes;
     const auto grow_topic = [&](const CoordinatorTopic& one) {
         const metadata::TopicPtr topic = view.image.topic(one.name);
         const auto configured = static_cast<size_t>(settings.number(one.replication_factor));
-        if (topic != nullptr) grow(view, *topic, std::min(configured, active), records);
+        if (topic != nullptr) grow(view, *topic, std::min(configured, active), changes);
     };
     for (const CoordinatorTopic& one : kCoordinatorTopics) grow_topic(one);
     grow_topic(kRemoteMetadataTopic);
     const metadata::TopicPtr schemas = view.image.topic(metadata::kSchemasTopic);
     if (schemas && metadata::has_schema_registry(view.image))
-        grow(view, *schemas, std::min(metadata::kSchemasReplicas, active), records);
-    return records;
+        grow(view, *schemas, std::min(metadata::kSchemasReplicas, active), changes);
+    return changes;
 }
 
-MetadataRecords balance_leaders(const ElectionView& view, bool moves_leaders) {
-    MetadataRecords records;
+Changes balance_leaders(const ElectionView& view, bool moves_leaders) {
+    Changes changes;
     for (const auto& [name, topic] : view.image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
-            if (records.size() >= kMaxRecordsPerRequest) return records;
+            if (changes.records.size() >= kMaxRecordsPerRequest) return changes;
             if (!moves_leaders && partition->leader != kNoBroker) continue;
-            if (auto change = better_leader(view, *topic, index, *partition)) {
-                records.emplace_back(*std::move(change));
-            }
+            changes.add(better_leader(view, *topic, index, *partition));
         }
     }
-    return records;
+    return changes;
 }
 
 void Upkeep::note_returns(const Controller& controller, Instant now) {
@@ -170,10 +180,10 @@ void Upkeep::note_returns(const Controller& controller, Instant now) {
     }
 }
 
-MetadataRecords Upkeep::return_leaderships(const Controller& controller, Instant now) {
+Changes Upkeep::return_leaderships(const Controller& controller, Instant now) {
     if (now < next_return_check_) return {};
     const ElectionView view = controller.view();
-    MetadataRecords records;
+    Changes changes;
     std::set<BrokerId> waiting;
     for (const auto& [name, topic] : view.image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
@@ -184,11 +194,10 @@ MetadataRecords Upkeep::return_leaderships(const Controller& controller, Instant
             if (known->second.returned.contains({topic->id, index})) continue;
             waiting.insert(preferred);
             if (now - known->second.last_return < kReturnDelay) continue;
-            if (records.size() >= kMaxRecordsPerRequest) return records;
-            if (auto change = better_leader(view, *topic, index, *partition)) {
-                records.emplace_back(*std::move(change));
-                known->second.returned.emplace(topic->id, index);
-            }
+            if (changes.records.size() >= kMaxRecordsPerRequest) return changes;
+            PartitionChange change = better_leader(view, *topic, index, *partition);
+            if (change.changes_anything()) known->second.returned.emplace(topic->id, index);
+            changes.add(std::move(change));
         }
     }
     const Duration limit = balance_interval(controller.settings());
@@ -197,35 +206,35 @@ MetadataRecords Upkeep::return_leaderships(const Controller& controller, Instant
         if (!known.awaits_leaderships) known.returned.clear();
     }
     next_return_check_ = waiting.empty() ? kNever : now + kReturnCheckInterval;
-    return records;
+    return changes;
 }
 
-MetadataRecords Upkeep::next(const Controller& controller, Instant now) {
+Changes Upkeep::next(const Controller& controller, Instant now) {
     note_returns(controller, now);
-    if (MetadataRecords records = controller.fence_silent(); !records.empty()) return records;
+    if (Changes changes = controller.fence_silent(); !changes.empty()) return changes;
     const ElectionView view = controller.view();
     if (MetadataRecords records = update_slow_disks(view); !records.empty()) {
-        next_slow_leader_check_ = now;
-        return records;
+        next_leader_review_ = now;
+        return {.records = std::move(records)};
     }
-    if (!view.slow_disks->empty() && now >= next_slow_leader_check_) {
-        if (MetadataRecords records = move_slow_leaders(view); !records.empty()) return records;
-        next_slow_leader_check_ = now + kSlowLeaderCheckInterval;
+    if (now >= next_leader_review_) {
+        Changes changes = review_leaders(view);
+        // A full batch may have left some.
+        if (changes.records.size() < kMaxRecordsPerRequest)
+            next_leader_review_ =
+                view.slow_disks->empty() ? kNever : now + kSlowLeaderCheckInterval;
+        if (!changes.empty()) return changes;
     }
-    if (MetadataRecords records = grow_internal_topics(view, controller.settings());
-        !records.empty()) {
-        return records;
-    }
-    if (MetadataRecords records = return_leaderships(controller, now); !records.empty())
-        return records;
+    if (Changes changes = grow_internal_topics(view, controller.settings()); !changes.empty())
+        return changes;
+    if (Changes changes = return_leaderships(controller, now); !changes.empty()) return changes;
     if (!has_choice(controller) || now < balanced_ + balance_interval(controller.settings())) {
         return {};
     }
-    MetadataRecords records =
+    Changes changes =
         balance_leaders(view, controller.settings().flag(setting::kAutoLeaderRebalanceEnable));
-    // A full batch may have left some.
-    if (records.size() < kMaxRecordsPerRequest) balanced_ = now;
-    return records;
+    if (changes.records.size() < kMaxRecordsPerRequest) balanced_ = now;
+    return changes;
 }
 
 MetadataRecords Upkeep::expire_trash(const Controller& controller,

@@ -2,7 +2,9 @@
 // Upkeep: what the active controller does without being asked, one step at a time:
 //
 //   silence    fences who was not heard for a session (broker_sessions.h), so that others lead its partitions
-//   slow disks marks them, and moves leaders away from them (slow_disks.h)
+//   slow disks marks them (slow_disks.h)
+//   handovers  requests those that the metadata calls for: of leaders on slow disks, and at the start of a term of
+//              leaders that a reassignment removes
 //   growth     gives internal topics the replicas that they are configured with, once there are brokers for them:
 //              they were made when the first node was alone
 //   balance    every leader.imbalance.check.interval.seconds, where auto.leader.rebalance.enable: the preferred
@@ -32,9 +34,8 @@ public:
         *this = Upkeep();
         balanced_ = now;
     }
-    /// The records of the next step; nothing when all is well.
-    [[nodiscard]] std::vector<protocol::MetadataRecord> next(const Controller& controller,
-                                                             Instant now);
+    /// The next step; nothing when all is well.
+    [[nodiscard]] Changes next(const Controller& controller, Instant now);
     /// kNever: not before something happens.
     [[nodiscard]] Instant due(const Controller& controller, Instant now) const;
     /// A step of its own, because it needs the wall clock.
@@ -58,11 +59,10 @@ private:
     };
 
     void note_returns(const Controller& controller, Instant now);
-    std::vector<protocol::MetadataRecord> return_leaderships(const Controller& controller,
-                                                             Instant now);
+    Changes return_leaderships(const Controller& controller, Instant now);
 
     Instant balanced_{};
-    Instant next_slow_leader_check_{};
+    Instant next_leader_review_{};
     std::map<BrokerId, Return> returns_;
     Instant next_return_check_ = kNever;
     /// Of the last look at the trash.
@@ -72,10 +72,9 @@ private:
 };
 
 /// Reassignments of those whose partitions have fewer replicas than configured, as far as live brokers allow.
-std::vector<protocol::MetadataRecord> grow_internal_topics(const ElectionView& view,
-                                                           const Settings& settings);
+Changes grow_internal_topics(const ElectionView& view, const Settings& settings);
 /// Preferred leaders where they are in sync, any leader where there is none; as many as fit into one batch.
 /// Without `moves_leaders` only partitions that have none.
-std::vector<protocol::MetadataRecord> balance_leaders(const ElectionView& view, bool moves_leaders);
+Changes balance_leaders(const ElectionView& view, bool moves_leaders);
 
 }  // namespace ottla::controller

@@ -47,8 +47,8 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     add_listener(broker::kRestListener, rest.api);
     add_listener(broker::kRegistryListener, registry.api);
     shard.add(std::move(registry.feature));
-    auto& produce =
-        shard.add<broker::Produce>(frontend, replicas, transactions, registry.validator);
+    auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions, registry.validator,
+                                               shard.handovers());
     shard.add<broker::Fetch>(frontend, replicas);
     broker::PurgeProgress* purges = nullptr;
     broker::RemoteLogs* remote_logs = nullptr;

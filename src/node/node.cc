@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/settings/replication.h"
-#include "controller/slow_disks.h"
 #include "node/listeners/listener_checks.h"
 #include "node/listeners/protection.h"
+#include "node/membership/handover_relay.h"
 #include "node/membership/usage_reports.h"
 #include "node/partitions/tiered_topics.h"
 #include "shard/metadata_view.h"
@@ -139,6 +139,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     metadata_.watch_stalls();
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));
+        runtime.spawn(relay_handovers(lifecycle_, control_, membership_));
         runtime.spawn(report_usage(lifecycle_, control_, frontend_, membership_));
     }
     requests_.assign_misplaced();
@@ -147,13 +148,11 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
 }
 
 Task<> Node::hand_over() {
-    // `docker compose down` kills after ten seconds, and the logs have to be closed too.
-    constexpr Duration kTimeout = std::chrono::seconds(5);
+    // Longer than the controller's deadlines together (controller/handovers.h). They start over with a new controller,
+    // and Apache Kafka's has none.
+    constexpr Duration kLimit = std::chrono::seconds(20);
     if (!facts_.settings.flag(setting::kControlledShutdownEnable)) co_return;
-    bool has_timed_out = co_await membership_.hand_over(kTimeout);
-    // A disk may have been marked as slow meanwhile.
-    if (has_timed_out && !metadata::SlowDisks(frontend_.services().metadata.image()).empty())
-        has_timed_out = co_await membership_.hand_over(controller::kMaxWaitForSlowReplicas);
+    const bool has_timed_out = co_await membership_.hand_over(kLimit);
     if (!has_timed_out) co_return;
     lifecycle_.log().write(LogLevel::warning,
                            "controlled shutdown timed out: stopping before all leaderships have "

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/shard.h"
 
+#include "base/time_slice.h"
+#include "config/node_facts.h"
 #include "config/storage_settings.h"
 
 namespace ottla::broker {
@@ -24,6 +26,7 @@ Shard::Shard(Ports ports, const NodeFacts& node, Logger& log, storage::StorageSe
       background_(ports.runtime),
       metadata_(ports.runtime, node),
       partitions_(ports.runtime, node.id),
+      handovers_(node.faults),
       storage_events_(services_, background_),
       limits_(ports.runtime, metrics_, log),
       controller_(own_router),
@@ -58,6 +61,7 @@ void Shard::settings_changed(const Settings& settings) {
 
 void Shard::publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective) {
     metadata_.apply(std::move(image), std::move(effective));
+    handovers_.applied(metadata_.image().end, metadata_.image().epoch);
     for (const auto& feature : running_features()) feature->on_metadata(metadata_.image());
     metadata_.wake_waiters();
 }
@@ -70,6 +74,23 @@ Task<Status> Shard::show(metadata::ImagePtr image, metadata::EffectiveSettingsPt
 Task<Status> Shard::topics_deleted(std::set<std::string> names) {
     for (const auto& feature : running_features()) feature->on_topics_deleted(names);
     co_return Status();
+}
+
+Task<std::vector<replication::HandoverReport>> Shard::report_handovers(
+    std::optional<replication::HandoverList> list) {
+    if (list) handovers_.update(*list);
+    std::vector<replication::HandoverReport> reports;
+    TimeSlice slice(runtime());
+    const std::vector<replication::HandoverHolds::Key> keys = handovers_.listed();
+    for (const auto& key : keys) {
+        if (slice.is_over()) co_await slice.yield();
+        replication::Partition* const partition = partitions_.find({key.first, key.second});
+        if (partition == nullptr) continue;
+        auto report = handovers_.report(key, partition->replicas(), partition->log().log_end(),
+                                        runtime().now());
+        if (report) reports.push_back(*std::move(report));
+    }
+    co_return reports;
 }
 
 bool Shard::log_opened(const PartitionKey& key, storage::Log& log) {

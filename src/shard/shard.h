@@ -13,6 +13,7 @@
 
 #include "ottla/metrics.h"
 #include "records/codec.h"
+#include "replication/handover_holds.h"
 #include "shard/controller_client.h"
 #include "shard/feature.h"
 #include "shard/limit_log.h"
@@ -50,11 +51,15 @@ public:
     [[nodiscard]] const Services& services() const { return services_; }
     [[nodiscard]] PartitionTable& partitions() { return partitions_; }
     [[nodiscard]] storage::LogStore& store() { return store_; }
+    [[nodiscard]] replication::HandoverHolds& handovers() { return handovers_; }
 
     void publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective);
     /// `publish` as a call from another shard.
     Task<Status> show(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective);
     Task<Status> topics_deleted(std::set<std::string> names);
+    /// Takes this shard's part of a new list, if there is one, and reports on the handovers in progress.
+    Task<std::vector<replication::HandoverReport>> report_handovers(
+        std::optional<replication::HandoverList> list);
     /// False: the partition has left meanwhile, and the log is to be closed.
     bool log_opened(const PartitionKey& key, storage::Log& log);
 
@@ -82,6 +87,7 @@ private:
     Gate background_;
     MetadataView metadata_;
     PartitionTable partitions_;
+    replication::HandoverHolds handovers_;
     StorageEvents storage_events_;
     LimitLog limits_;
     ControllerClient controller_;

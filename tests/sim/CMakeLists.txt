@@ -19,6 +19,7 @@ ottla_units(ottla_simulator
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_move.cc workload_share.cc
     UNIT slow_disk_scenario.cc
+    UNIT handover_scenario.cc
     UNIT recovery_node.cc recovery_scenario.cc
     UNIT mirror_gateway.cc mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc load_scenario.cc
@@ -57,7 +58,7 @@ endfunction()
 ottla_holds(600 storage)
 ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing recovery)
-ottla_holds(30 backup mirror overload slow-disk)
+ottla_holds(30 backup handover mirror overload slow-disk)
 ottla_holds(5 load)
 ottla_holds(15 quorum-balancer quorum-mixed quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)
@@ -100,6 +101,8 @@ ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes rel
 ottla_finds_bugs(slow-disk commit-past-slow-member slow-disk-ignores-limits slow-disk-ignores-load
     slow-disk-without-backoff slow-disk-without-peers slow-disk-forgets-stalls slow-replica-stays-out
     stop-before-slow-replica)
+ottla_finds_bugs(handover acknowledge-during-handover elect-before-handover hand-over-committed-only
+    release-hold-early)
 ottla_finds_bugs(load balancer-follows-swings)
 ottla_finds_bugs(quorum-balancer repair-without-delay)
 ottla_finds_bugs(quorum-mixed deliver-compacted-offsets wait-for-adding-replicas)

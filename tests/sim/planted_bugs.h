@@ -18,6 +18,7 @@ struct PlantedBug {
 };
 
 inline constexpr std::string_view kCommittedRecordLost = "are committed (invariant 3)";
+inline constexpr std::string_view kPlannedLoss = "(invariant 17)";
 inline constexpr std::string_view kFileCorrupt = "damage was reported, but none was planted";
 inline constexpr std::string_view kWrongAfterRestart = "after a start: found";
 
@@ -30,6 +31,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"acknowledge-before-durable",
      {"storage", "points", "cluster", "quorum", "quorum-groups", "groups"},
      {"is behind log end", kCommittedRecordLost}},
+    // A leader goes on acknowledging acks=1 by itself while it hands over.
+    {"acknowledge-during-handover", {"handover"}, {kPlannedLoss}},
     // A partition takes the records of a transaction that its coordinator does not know about.
     {"admit-unasked",
      {"quorum-transactions", "transactions", "transaction-points"},
@@ -83,6 +86,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"drop-journals-before-sweep", {"storage", "points"}, {kFileCorrupt}},
     // Replay drops a torn direct write although the pending file has its batches.
     {"drop-pending-of-torn-write", {}, {}},
+    // The controller carries out a planned move at once.
+    {"elect-before-handover", {"handover"}, {kPlannedLoss}},
     // The controller elects any live replica, in sync or not.
     {"elect-outside-isr", {"quorum"}, {kCommittedRecordLost}},
     // Shared commits are erased before a later commit says that they are not needed.
@@ -107,6 +112,10 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"forget-uncertain-proposal", {"quorum"}, {kCommittedRecordLost}},
     // A checkpoint syncs files, not their names, before the journal forgets.
     {"free-journal-before-names", {"storage", "points"}, {kFileCorrupt}},
+    // A successor needs only the committed records.
+    {"hand-over-committed-only", {"handover"}, {kPlannedLoss}},
+    // A leader holds back acks=1 until a controller ends its handover. Only tests/sim/search has one that never does.
+    {"hold-outlasts-controller", {}, {}},
     // A record whose lock expires becomes available whatever its delivery count.
     {"ignore-delivery-limit", {"quorum-share"}, {"has the delivery count"}},
     // A leader does not compare the epoch of a follower's last record with its own.
@@ -177,6 +186,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"recreate-inherits", {"storage", "points"}, {kWrongAfterRestart}},
     // A group that is written is acknowledged for every log that is in it with a relaxed one.
     {"relax-whole-group", {"storage", "points"}, {kWrongAfterRestart}},
+    // A leader acknowledges again as soon as its handover is no longer listed.
+    {"release-hold-early", {"handover"}, {kPlannedLoss}},
     // The end of a share session releases the records of all members.
     {"release-other-members", {"quorum-share"}, {"held by two members"}},
     // The balancer replaces the replicas of a fenced broker without waiting for its return.

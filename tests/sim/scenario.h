@@ -63,6 +63,7 @@ ScenarioOutcome run_mirror_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_backup_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_load_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_fencing_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_handover_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_slow_disk_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_groups_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_transaction_points_scenario(const ScenarioOptions& options);

@@ -30,13 +30,13 @@ SHARES = {"load": 1,
           "quorum-balancer": 1, "quorum-queue": 1, "quorum-tiering": 2, "quorum-registry": 1, "quorum-trash": 1,
           "quorum": 3, "quorum-groups": 1, "quorum-transactions": 1, "overload": 1, "fencing": 1,
           "transaction-points": 1, "echo": 1, "quorum-share": 1, "quorum-expiry": 1, "recovery": 1, "quorum-mixed": 2,
-          "mirror": 2, "slow-disk": 1}
+          "mirror": 2, "slow-disk": 1, "handover": 1}
 # Seeds that one process is given at a time: few, so that all end together, and the covered range has no holes.
 BLOCK = {"backup": 10, "points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
          "recovery": 10, "mirror": 5, "load": 5,
          "quorum-balancer": 5, "quorum-queue": 10, "quorum-tiering": 10, "quorum-registry": 10, "quorum-trash": 10,
          "quorum-streams": 20, "fencing": 50, "quorum-share": 20, "quorum-expiry": 10, "transaction-points": 1,
-         "quorum-mixed": 5, "slow-disk": 10}
+         "quorum-mixed": 5, "slow-disk": 10, "handover": 10}
 # The counts of --fixed, which every CI run has.
 FIXED = {"load": 3,
          "backup": 10, "echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50,
@@ -44,7 +44,7 @@ FIXED = {"load": 3,
          "transaction-points": 1, "overload": 6, "fencing": 20, "quorum": 60, "quorum-groups": 25,
          "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10, "quorum-trash": 10,
          "quorum-balancer": 5, "quorum-expiry": 15, "quorum-tiering": 15, "quorum-registry": 10, "recovery": 10,
-         "quorum-mixed": 15, "mirror": 10, "slow-disk": 20}
+         "quorum-mixed": 15, "mirror": 10, "slow-disk": 20, "handover": 15}
 # These have no cluster, so their simulated time does not count for --hours.
 WITHOUT_CLUSTER = {"echo", "storage", "damage", "points"}
 LINES_KEPT = 30

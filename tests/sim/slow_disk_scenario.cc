@@ -13,7 +13,7 @@
 #include <string>
 
 #include "client/producer.h"
-#include "controller/slow_disks.h"
+#include "controller/handovers.h"
 #include "metadata/slow_disks.h"
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_scenario.h"

@@ -131,9 +131,8 @@ void Balancer::change(const BalancerMove& move,
               "the balancer takes no replica out of an ISR or an ELR");
     }
     CHECK(goal.adding.size() == goal.removing.size(), "a move keeps the replication factor");
-    auto record = controller::change_partition(controller_.view(), *topic, move.partition, before,
-                                               std::move(goal));
-    if (record) effects.records.emplace_back(*std::move(record));
+    effects.add(controller::change_partition(controller_.view(), *topic, move.partition, before,
+                                             std::move(goal)));
 }
 
 std::string_view Balancer::why_cancel(const BalancerMove& move, Instant now) const {
@@ -213,7 +212,7 @@ void Balancer::start_moves(std::vector<BalancerMove>& running, Instant now, Effe
             seen_.departures.size() < kMaxDepartures)
             seen_.departures[{
                 {move.topic, move.partition}, move.from, !partition->has_replica(move.to)}] = now;
-        controller::PartitionGoal goal(*partition);
+        controller::PartitionGoal goal(*partition, controller::Cause::balancer);
         if (!partition->has_replica(move.to)) {
             goal.replicas.push_back(move.to);
             goal.adding = {move.to};
@@ -241,7 +240,7 @@ Balancer::Effects Balancer::next(Instant now) {
     std::erase_if(running, [&](const BalancerMove& move) {
         const std::string_view why = why_cancel(move, now);
         if (why.empty()) return false;
-        controller::PartitionGoal goal(*move.partition_in(image));
+        controller::PartitionGoal goal(*move.partition_in(image), controller::Cause::balancer);
         std::erase(goal.replicas, move.from);
         std::ranges::replace(goal.replicas, move.to, move.from);
         goal.adding.clear();
@@ -284,8 +283,8 @@ BrokerId Balancer::removable(Instant now) const {
 Balancer::Effects Balancer::remove(BrokerId broker, Instant now) {
     observe(now);
     if (removable(now) != broker) return {};
-    Effects effects{.records =
-                        controller_.unregister_broker({.broker_id = broker.value()}).records};
+    auto unregistered = controller_.unregister_broker({.broker_id = broker.value()});
+    Effects effects{std::move(static_cast<controller::Changes&>(unregistered)), {}};
     std::string others;
     for (const BrokerId id : options_.decommission) {
         if (id != broker) others += fmt::format("{}{}", others.empty() ? "" : ",", id.value());

@@ -39,9 +39,8 @@ public:
     static constexpr Duration kUnregisterDelay = std::chrono::minutes(1);
     static constexpr Duration kProgressInterval = std::chrono::minutes(1);
 
-    struct Effects {
-        /// They take effect together.
-        std::vector<protocol::MetadataRecord> records;
+    /// Its records take effect together.
+    struct Effects : controller::Changes {
         std::vector<std::string> log_lines;
         uint64_t started = 0;
     };

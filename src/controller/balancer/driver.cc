@@ -124,7 +124,7 @@ Task<> BalancerDriver::propose(Balancer& balancer, LeaderEpoch epoch, BrokerId r
     auto decide = [&] {
         effects = removed == kNoBroker ? balancer.next(runtime_.now())
                                        : balancer.remove(removed, runtime_.now());
-        return std::move(effects.records);
+        return std::move(static_cast<controller::Changes&>(effects));
     };
     const Status proposed = co_await proposer_.propose_atomically(decide, epoch);
     if (!proposed) co_return;

@@ -21,4 +21,10 @@ Task<bool> assign_reserved_directory(ControllerClient& controller,
                                      Uuid directory,
                                      std::vector<PartitionKey> keys);
 
+/// Takes intact replicas offline because their disk is full, and returns how many went. A leader hands over first, and
+/// has to ask again.
+Task<size_t> assign_full_replicas(ControllerClient& controller,
+                                  const metadata::Broker* self,
+                                  std::vector<PartitionKey> keys);
+
 }  // namespace ottla::broker

@@ -234,9 +234,10 @@ Task<> ReplicaRepairs::report_gathered() {
         log_.write(LogLevel::warning, fmt::format("{} replica(s) of shard {} are {}", count,
                                                   runtime_.shard().value(), what));
     };
-    if (const size_t count = leaving_.size(); count > 0) {
-        const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));
-        if (is_reported) say(count, "offline until disk space is freed");
+    if (!leaving_.empty()) {
+        const size_t count = co_await assign_full_replicas(
+            controller_, metadata_.image().broker(node_.id), std::exchange(leaving_, {}));
+        if (count > 0) say(count, "offline until disk space is freed");
     }
     if (const size_t count = returning_.size(); count > 0) {
         const Status assigned =

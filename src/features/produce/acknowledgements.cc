@@ -41,7 +41,11 @@ Task<Status> Acknowledgements::wait(PartitionKey key,
         const bool is_replicated = partition->leadership().replicas.size() > 1;
         if (acks == 1) {
             CO_TRY_STATUS(co_await partition->wait_durable(records.end, records.epoch));
-            if (!is_replicated || controller_.has_current_metadata()) co_return Status();
+            if (!is_replicated) co_return Status();
+        }
+        const bool is_held = acks == 1 && handovers_.holds({key.topic_id, key.index});
+        if (acks == 1 && !is_held) {
+            if (controller_.has_current_metadata()) co_return Status();
             co_await controller_.refresh_metadata_validity();
             // The metadata that is current now may have another leader.
             partition = partitions_.find(key);
@@ -57,8 +61,10 @@ Task<Status> Acknowledgements::wait(PartitionKey key,
         if (code != ErrorCode::request_timed_out) co_return done;
         if (until == deadline && acks == 1) {
             co_return fail(code,
-                           "this broker has no contact with a controller, so acks=1 waits for the "
-                           "whole ISR, and a follower has not replicated the records");
+                           std::string(is_held ? "the partition is being handed over"
+                                               : "this broker has no contact with a controller") +
+                               ", so acks=1 waits for the whole ISR, and a follower has not "
+                               "replicated the records");
         }
         if (until == deadline) co_return done;
         isolation_.produce_stalled(runtime_.now());

@@ -101,7 +101,8 @@ Produce::Produce(const Services& services,
                  server::Frontend& frontend,
                  ReplicaStatus& replicas,
                  TransactionAdmission& transactions,
-                 SchemaValidator& schemas)
+                 SchemaValidator& schemas,
+                 replication::HandoverHolds& handovers)
     : Feature(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
@@ -111,7 +112,7 @@ Produce::Produce(const Services& services,
       replicas_(replicas),
       transactions_(transactions),
       schemas_(schemas),
-      acknowledgements_(services, replicas.isolation()),
+      acknowledgements_(services, replicas.isolation(), handovers),
       pacing_(services),
       ignores_queued_(services.node.faults.planted("overtake-queued-batch")),
       queue_(runtime()),
@@ -188,6 +189,8 @@ AppendOutcome Produce::check_and_append(replication::Partition& partition,
         params.check = item.check.get();
     }
     AppendOutcome outcome = partition.append_as_leader(params, now, codecs_);
+    if (outcome && options.acks == 0)
+        acknowledgements_.appended_with_acks_0(item.key, outcome->end);
     // The partition itself keeps the place of a batch only outside transactions.
     if (is_transient(outcome) && is_transactional(item.records)) return miss(item, outcome);
     if (params.check == nullptr) return outcome;

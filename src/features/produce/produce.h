@@ -49,7 +49,8 @@ public:
             server::Frontend& frontend,
             ReplicaStatus& replicas,
             TransactionAdmission& transactions,
-            SchemaValidator& schemas);
+            SchemaValidator& schemas,
+            replication::HandoverHolds& handovers);
 
     /// On the shard that owns the items: appends them in order, then waits for what `acks` demands. The
     /// outcomes are in the order of the items.

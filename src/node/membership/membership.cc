@@ -30,6 +30,8 @@ constexpr Duration kAskingAround = 500ms;
 constexpr Duration kShortestAnswer = 1s;
 /// Without a controller nobody takes over.
 constexpr Duration kNoController = 1s;
+/// One that is connected and does not respond for this long will not either.
+constexpr Duration kMaxControllerSilence = 5s;
 /// Of the pause before a controller is called again that could not be reached: once it is back it may soon be in office,
 /// and has to know by then who is there.
 constexpr int kMostDoublings = 2;
@@ -86,6 +88,7 @@ Membership::Membership(Ports ports,
       log_(log),
       wake_(ports.runtime),
       changed_(ports.runtime),
+      handovers_listed_(ports.runtime),
       again_(ports.runtime, log),
       inside_(ports.runtime) {}
 
@@ -194,6 +197,21 @@ void Membership::report_disk_speeds(std::vector<Request::OttlaDiskSpeed> speeds)
     if (quorum_.active_controller() == self_) beat_now();
 }
 
+void Membership::report_handovers(std::vector<Request::OttlaHandoverReport> reports) {
+    if (reports == handover_reports_) return;
+    handover_reports_ = std::move(reports);
+    if (!handover_reports_.empty()) beat_now();
+}
+
+void Membership::note_handovers(const Response::OttlaHandovers& list) {
+    // A controller that has been deposed may still respond.
+    if (list.last_id == 0 || list.last_id < last_handover_id_) return;
+    last_handover_id_ = list.last_id;
+    if (!std::exchange(had_handovers_, !list.partitions.empty()) && !had_handovers_) return;
+    handovers_ = list;
+    handovers_listed_.notify_all();
+}
+
 void Membership::lost(const Uuid& directory) {
     lost_directories_.push_back(directory);
     beat_now();
@@ -299,6 +317,7 @@ Task<> Membership::beat(BrokerId controller) {
     line.is_active = answer && answer->error_code == 0;
     line.has_usage = line.has_usage && line.is_active;
     line.wants_heartbeats = answer && answer->ottla_is_standby;
+    line.has_handovers = answer && answer->ottla_handovers.is_pending;
     if (!answer) co_return;
     const bool stands_by = answer->error_code == wire_code(ErrorCode::not_controller);
     line.known_epoch = stands_by ? BrokerEpoch{request.broker_epoch} : BrokerEpoch{-1};
@@ -337,7 +356,7 @@ Task<Result<Membership::Response>> Membership::ask_there(Line& line, Request req
 
 Task<> Membership::pause(const Line& line, BrokerId controller) {
     if (line.told != news_ && line.failures == 0) co_return;
-    const bool in_a_hurry = (!live_ && !is_unreachable_) || leaving_;
+    const bool in_a_hurry = (!live_ && !is_unreachable_) || leaving_ || line.has_handovers;
     auto wake = wake_.wait();
     // A controller in this process lives as long as its broker.
     if (controller == self_ && !in_a_hurry) {
@@ -375,6 +394,8 @@ Membership::Request Membership::heartbeat(const Line& line) const {
     if (reports_cordoned_) request.cordoned_log_dirs = cordoned_;
     request.want_shut_down = leaving_;
     request.ottla_disk_speeds = disk_speeds_;
+    request.ottla_hands_over = true;
+    if (line.has_handovers) request.ottla_handover_reports = handover_reports_;
     // Without another broker it would change nothing, but that they are missed when this one starts again.
     if (!alone_) request.offline_log_dirs = lost_directories_;
     return request;
@@ -383,6 +404,7 @@ Membership::Request Membership::heartbeat(const Line& line) const {
 void Membership::judge(const Request& request, const Response& response) {
     const auto code = static_cast<ErrorCode>(response.error_code);
     if (code != ErrorCode::not_controller) last_judged_ = ports_.runtime.now();
+    if (code == ErrorCode::none) note_handovers(response.ottla_handovers);
     const bool is_granted = code == ErrorCode::none && request.want_fence && response.is_fenced;
     if (is_granted) is_fenced_for_disk_ = wants_fence_;
     const bool is_stale = is_unknown(code) && request.broker_epoch == epoch_.value();
@@ -406,9 +428,12 @@ Task<bool> Membership::hand_over(Duration limit) {
     if (epoch_.value() < 0 || !live_ || alone_) co_return false;
     leaving_ = true;
     beat_now();
-    Instant reached = ports_.runtime.now();
-    const Instant deadline = reached + limit;
-    while (!may_stop_ && ports_.runtime.now() < deadline) {
+    const Instant began = ports_.runtime.now();
+    Instant reached = began;
+    const auto deadline = [&] {
+        return std::min(began + limit, std::max(began, last_judged_) + kMaxControllerSilence);
+    };
+    while (!may_stop_ && ports_.runtime.now() < deadline()) {
         // With many partitions, the controller takes seconds to respond.
         if (reaches_active_controller()) reached = ports_.runtime.now();
         if (ports_.runtime.now() - std::max(reached, last_judged_) >= kNoController)
@@ -422,6 +447,7 @@ Task<bool> Membership::hand_over(Duration limit) {
 Task<> Membership::close() {
     closed_ = true;
     again_.end();
+    handovers_listed_.notify_all();
     wake_.notify_all();
     for (auto& [id, line] : lines_) {
         line.connector.cancel();

@@ -8,6 +8,8 @@
 //              400 ms, so the next active one hears this broker even before this node has learned of the election.
 //              Other standbys hear one, and then only that the connection stands. A connection that ended is opened
 //              anew at once, because the controller waits only a moment before it fences.
+//   handovers  the active controller lists them in its responses, and the next heartbeats report on them
+//              (handover_relay.h)
 //   hand_over  asks for permission to stop, which comes when others lead what this broker led
 //
 // Told that its epoch is over (somebody unregistered it, or the registration was lost with a controller), the broker
@@ -79,6 +81,14 @@ public:
     }
     /// Every heartbeat has them.
     void report_disk_speeds(std::vector<protocol::BrokerHeartbeatRequest::OttlaDiskSpeed> speeds);
+    /// The newest list of handovers, unless it has been taken before.
+    std::optional<protocol::BrokerHeartbeatResponse::OttlaHandovers> take_handovers() {
+        return std::exchange(handovers_, std::nullopt);
+    }
+    /// Notified when there is one to take, and by `close`.
+    [[nodiscard]] Event& handovers_listed() { return handovers_listed_; }
+    void report_handovers(
+        std::vector<protocol::BrokerHeartbeatRequest::OttlaHandoverReport> reports);
     void lost(const Uuid& directory);
     /// These directories take no new replicas (KIP-1066).
     void cordon(std::vector<Uuid> directories);
@@ -92,8 +102,8 @@ public:
     /// A controller has granted that wish.
     [[nodiscard]] bool is_fenced_for_disk() const { return is_fenced_for_disk_; }
 
-    /// Returns when the controller lets this broker stop, there is nobody to take over, or `limit` is over.
-    /// The result is true only in the last case, and another call then goes on waiting.
+    /// Returns when the controller lets this broker stop, or there is nobody to take over. The controller owns the
+    /// deadlines of the handovers. True: it has stopped responding, or `limit` is over.
     Task<bool> hand_over(Duration limit);
     Task<> close();
 
@@ -110,6 +120,7 @@ private:
         bool is_active = false;
         bool wants_heartbeats = false;
         bool has_usage = false;
+        bool has_handovers = false;
         std::unique_ptr<client::Connection> connection;
         int failures = 0;
         uint64_t told = 0;  ///< of news_
@@ -135,6 +146,7 @@ private:
     [[nodiscard]] Duration answer_limit() const;
     Task<> pause(const Line& line, BrokerId controller);
     [[nodiscard]] Request heartbeat(const Line& line) const;
+    void note_handovers(const Response::OttlaHandovers& list);
     void judge(const Request& request, const Response& response);
 
     Ports ports_;
@@ -154,6 +166,11 @@ private:
     std::vector<Uuid> cordoned_;
     Request::OttlaUsage usage_;
     std::vector<Request::OttlaDiskSpeed> disk_speeds_;
+    std::optional<Response::OttlaHandovers> handovers_;
+    /// Of the newest list.
+    int64_t last_handover_id_ = 0;
+    bool had_handovers_ = false;
+    std::vector<Request::OttlaHandoverReport> handover_reports_;
     /// The metadata version knows cordoned directories, and this broker has some or had some.
     bool reports_cordoned_ = false;
     bool is_unreachable_ = false;
@@ -175,6 +192,7 @@ private:
     std::map<BrokerId, Line> lines_;
     Event wake_;
     Event changed_;
+    Event handovers_listed_;
     Patience again_;
     Gate inside_;
 };

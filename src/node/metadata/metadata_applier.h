@@ -52,6 +52,7 @@ public:
     void on_published(metadata::ImagePtr image, metadata::MetadataChanges changes) override;
     void on_controllers(std::map<BrokerId, Endpoint> controllers) override;
     void on_leader_changed() override { membership_.beat_now(); }
+    void on_handover_requested() override { membership_.beat_now(); }
 
 private:
     struct Published {

@@ -31,6 +31,8 @@ public:
         /// The voters and the leader, as far as their addresses are known.
         virtual void on_controllers(std::map<BrokerId, Endpoint> controllers) = 0;
         virtual void on_leader_changed() = 0;
+        /// By the controller of this process, from its own broker.
+        virtual void on_handover_requested() = 0;
 
     protected:
         ~Observer() = default;
@@ -80,6 +82,7 @@ public:
 private:
     void published(metadata::ImagePtr image, metadata::MetadataChanges changes) override;
     void controller_changed(BrokerId active) override;
+    void handover_requested() override { observer_->on_handover_requested(); }
     void snapshot_taken(const Status& how) override;
     void quorum_failed(const Error& why) override;
 

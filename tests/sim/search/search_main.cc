@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // ottla_search [--faults N] [--bug NAME]
 //
-// Visits every state of tests/sim/search/cluster_model.h within the scopes below, breadth first, and prints the shortest run
-// that breaks an invariant. With a planted bug (../planted_bugs.h) it succeeds only if it finds such a run. --faults N
+// Visits every state of tests/sim/search/cluster_model.h within the scopes below, and of handover_search.h, breadth first.
+// It prints the shortest run that breaks an invariant. With a planted bug (../planted_bugs.h) it succeeds only if it finds such a run. --faults N
 // replaces the scopes with one: any N faults and two records. Each fault multiplies time and memory by about 200.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -16,6 +16,7 @@
 #include "tests/sim/bugs.h"
 #include "tests/sim/planted_bugs.h"
 #include "tests/sim/search/cluster_model.h"
+#include "tests/sim/search/handover_search.h"
 
 namespace ottla::search {
 namespace {
@@ -139,7 +140,8 @@ int run(std::span<char*> arguments) {
     const Scope chosen{.replicas = {1, 2, 3}, .faults = static_cast<uint8_t>(*faults)};
     const std::vector<Scope> scopes = *faults == 0 ? default_scopes() : std::vector{chosen};
     const auto is_safe = [&bugs](const Scope& scope) { return holds(bugs, scope); };
-    return std::ranges::all_of(scopes, is_safe) == bug.empty() ? 0 : 1;
+    const bool is_correct = handovers_hold(bugs) && std::ranges::all_of(scopes, is_safe);
+    return is_correct == bug.empty() ? 0 : 1;
 }
 
 }  // namespace

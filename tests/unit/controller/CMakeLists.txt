@@ -9,3 +9,4 @@ set_source_files_properties(controller_scenario_test.cc TARGET_DIRECTORY ottla_u
 ottla_tests(balancer_test.cc)
 ottla_tests(clocks_test.cc placement_test.cc)
 ottla_tests(trash_test.cc)
+ottla_tests(handovers_test.cc)

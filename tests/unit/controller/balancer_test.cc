@@ -66,10 +66,11 @@ protected:
     }
     void join_isr(const BalancerMove& move, BrokerId replica) {
         const metadata::Partition& state = *move.partition_in(controller.image());
-        controller::PartitionGoal goal(state);
+        controller::PartitionGoal goal(state, controller::Cause::reassignment);
         goal.isr.push_back(replica);
         apply({*change_partition(controller.view(), *controller.image().topic(move.topic),
-                                 move.partition, state, goal)});
+                                 move.partition, state, goal)
+                    .record});
     }
     size_t settle() {
         size_t count = 0;

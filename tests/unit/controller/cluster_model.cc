@@ -127,7 +127,7 @@ void ClusterModel::stop(int32_t id) {
 void ClusterModel::look_after() {
     // More steps than there are brokers and topics to look after: it has to come to an end.
     for (int steps = 0; steps < 100; ++steps) {
-        const auto records = upkeep_.next(controller, now);
+        const auto records = upkeep_.next(controller, now).records;
         if (records.empty()) return;
         apply(records);
     }

@@ -58,7 +58,7 @@ TEST(Elections, AStoppingBrokerThatWaitsForASlowReplicaLeavesOnlyByItsOwnShutdow
     partition.isr = {leader, stopping};
     partition.leader = leader;
     const auto change = [&](ElectionView view) {
-        return elect(view, {}, PartitionIndex{0}, partition);
+        return elect(view, {}, PartitionIndex{0}, partition, Cause::failure).record;
     };
 
     EXPECT_FALSE(change({.image = image, .coming = leader, .slow_disks = &marks}));
@@ -85,7 +85,8 @@ TEST(Elections, FollowTheTable) {
         for (int32_t id : one.isr) partition.isr.emplace_back(id);
         partition.leader = BrokerId{one.leader};
         const auto change = elect({image, BrokerId{one.leaving}, BrokerId{one.coming}}, {},
-                                  PartitionIndex{0}, partition);
+                                  PartitionIndex{0}, partition, Cause::failure)
+                                .record;
         SCOPED_TRACE(&one - cases);
         const bool changes = one.expected_leader != -2 || !one.expected_isr.empty();
         ASSERT_EQ(change.has_value(), changes);
@@ -141,7 +142,8 @@ TEST(Elections, WithEligibleReplicasFollowTheTable) {
         partition.last_known_eligible = ids(one.last_known);
         partition.leader = BrokerId{one.leader};
         const auto change = elect({image, BrokerId{one.leaving}, BrokerId{one.coming}, 2}, {},
-                                  PartitionIndex{0}, partition);
+                                  PartitionIndex{0}, partition, Cause::failure)
+                                .record;
         const auto after = change.value_or(protocol::PartitionChangeRecord{});
         EXPECT_EQ(after.leader == -2 ? one.leader : after.leader, one.expected_leader);
         EXPECT_EQ(after.isr.value_or(one.isr), one.expected_isr);
@@ -161,7 +163,8 @@ TEST(Elections, TheTopicsOwnNumberOfInSyncReplicasCounts) {
     topic.name = "t";
     const auto eligible = [&](int32_t of_the_brokers) {
         const auto change = elect({image, BrokerId{2}, kNoBroker, of_the_brokers}, topic,
-                                  PartitionIndex{0}, partition);
+                                  PartitionIndex{0}, partition, Cause::failure)
+                                .record;
         return change->eligible_leader_replicas.value_or(std::vector<int32_t>{});
     };
     EXPECT_TRUE(eligible(1).empty());
@@ -183,7 +186,7 @@ struct Heard {
         partition.leader = BrokerId{1};
         ElectionView view{.image = image, .leaving = BrokerId{leaving}, .sessions = &sessions};
         view.unclean = unclean;
-        const auto change = elect(view, {}, PartitionIndex{0}, partition);
+        const auto change = elect(view, {}, PartitionIndex{0}, partition, Cause::failure).record;
         return change && change->isr ? *change->isr : std::vector{1, 2, 3};
     }
     metadata::MetadataImage image;
@@ -211,7 +214,7 @@ struct FailingDirectory {
         return {.image = brokers.image, .sessions = &brokers.sessions};
     }
     [[nodiscard]] std::vector<int32_t> isr(const ElectionView& view) const {
-        const auto change = elect(view, {}, PartitionIndex{0}, partition);
+        const auto change = elect(view, {}, PartitionIndex{0}, partition, Cause::failure).record;
         return change && change->isr ? *change->isr : std::vector{1, 2};
     }
     const Uuid directory = make_uuid(7, 7);

@@ -36,11 +36,12 @@ protected:
     }
     /// As the leader would tell of it; whoever finished its way in, changes the replicas with it.
     void sync(const std::vector<int32_t>& isr) {
-        PartitionGoal goal(partition("t", 0));
+        PartitionGoal goal(partition("t", 0), Cause::reassignment);
         goal.isr.clear();
         for (const int32_t id : isr) goal.isr.emplace_back(id);
         const auto change = change_partition(controller.view(), *controller.image().topic("t"),
-                                             PartitionIndex{0}, partition("t", 0), std::move(goal));
+                                             PartitionIndex{0}, partition("t", 0), std::move(goal))
+                                .record;
         ASSERT_TRUE(change);
         apply({*change});
     }
@@ -173,7 +174,7 @@ TEST_F(ReassignmentsTest, EveryBrokerLeadsItsShareOfAnInternalTopicThatGrew) {
     create(
         assigned("__consumer_offsets",
                  {{0, {1}}, {1, {1}}, {2, {1}}, {3, {1}}, {4, {1}}, {5, {1}}, {6, {1}}, {7, {1}}}));
-    apply(grow_internal_topics(controller.view(), controller.settings()));
+    apply(grow_internal_topics(controller.view(), controller.settings()).records);
     std::map<BrokerId, int> preferred;
     std::map<BrokerId, int> replicas;
     for (int32_t index = 0; index < 8; ++index) {
