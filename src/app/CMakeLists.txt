@@ -23,7 +23,7 @@ ottla_module(restore PROTOCOL COLD
     UNIT restore/running_brokers.cc restore/store_takeover.cc)
 ottla_module(app_commands PROTOCOL COLD
     UNIT cli/acl_changes.cc cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc
-        cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
+        cli/audit_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
         cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/copy_meter.cc
         cli/date_time.cc cli/diagnosis.cc cli/doctor_checks.cc cli/doctor_command.cc cli/feature_command.cc
         cli/feature_levels.cc cli/findings.cc cli/group_command.cc cli/group_view.cc cli/help.cc cli/inspect_command.cc
@@ -33,7 +33,8 @@ ottla_module(app_commands PROTOCOL COLD
         cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topic_replicate.cc cli/topics.cc cli/txn_command.cc
         cli/user_command.cc
     UNIT cli/mirror_command.cc daemon/mirror_registry.cc daemon/mirror_sources.cc
-    UNIT cli/balancer_commands.cc cli/client_command.cc cli/redrive.cc cli/topic_trash.cc
+    UNIT cli/balancer_commands.cc cli/broker_command.cc cli/departure_report.cc cli/drain_directory.cc
+    UNIT cli/client_command.cc cli/redrive.cc cli/topic_trash.cc
     UNIT cli/apply_schemas.cc cli/record_schemas.cc cli/registry_connection.cc cli/schema_command.cc cli/schema_file.cc
     UNIT kafka_tools/client_properties.cc kafka_tools/group_tables.cc kafka_tools/internal_topic_choice.cc
         kafka_tools/kafka_acls.cc kafka_tools/kafka_client_metrics.cc kafka_tools/kafka_configs.cc

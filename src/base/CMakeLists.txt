@@ -8,6 +8,7 @@ ottla_module(base EXCEPTIONS
         settings/requests.cc settings/resources.cc settings/sasl.cc settings/share_delivery.cc settings/share_groups.cc
         settings/tls.cc settings/topic.cc settings/transactions.cc settings_document.cc sync.cc transport.cc uuid.cc
         settings/balancer.cc settings/registry.cc allocation_cache.cc
+    UNIT departure.cc
     UNIT send_progress.cc
     UNIT crc32c.cc
     UNIT json.cc

@@ -19,26 +19,23 @@ namespace {
 
 using protocol::DescribeLogDirsResponse;
 
+constexpr std::string_view kFencedBroker = "it is down";
+
 Status status_of(int16_t wire, const std::optional<std::string>& message) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code, message.value_or(std::string(name_of(code))));
 }
 
-Task<Result<DescribeLogDirsResponse>> request_trash(Client& client,
-                                                    Endpoint address,
-                                                    protocol::DescribeLogDirsRequest request,
-                                                    Instant deadline) {
+Task<Result<DescribeLogDirsResponse>> request_log_dirs(Client& client,
+                                                       Endpoint address,
+                                                       protocol::DescribeLogDirsRequest request,
+                                                       Instant deadline) {
     const Instant connected_by =
         std::min(deadline, client.runtime().now() + std::chrono::seconds(5));
     CO_TRY(Connection* const connection, co_await client.at(std::move(address), connected_by));
-    request.ottla_trash = true;
-    request.topics.emplace();
     CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
     CO_TRY_STATUS(status_of(response.error_code, {}));
-    if (!response.ottla_has_trash)
-        co_return fail(ErrorCode::unsupported_version,
-                       "it runs Kafka or a version without the trash");
     co_return response;
 }
 
@@ -71,34 +68,20 @@ void add_response(TrashSurvey& survey, int32_t broker, const DescribeLogDirsResp
 Task<Result<TrashSurvey>> survey_once(Client& client,
                                       protocol::DescribeLogDirsRequest wanted,
                                       Instant deadline) {
-    CO_TRY(Connection* const first, co_await client.any(deadline));
-    protocol::DescribeClusterRequest request;
-    request.include_fenced_brokers = true;
-    CO_TRY(const auto cluster, co_await first->call(std::move(request), deadline));
-    CO_TRY_STATUS(status_of(cluster.error_code, cluster.error_message));
+    CO_TRY(const LogDirListings listings, co_await list_trash(client, std::move(wanted), deadline));
     TrashSurvey survey;
-    std::vector<int32_t> brokers;
-    std::vector<Task<Result<DescribeLogDirsResponse>>> requests;
-    for (const auto& one : cluster.brokers) {
-        if (one.is_fenced) {
-            survey.gaps.push_back(fmt::format("broker {} is fenced", one.broker_id));
-            continue;
+    const bool has_any = std::ranges::any_of(
+        listings, [](const auto& one) { return check_has_trash(one.second).has_value(); });
+    for (const auto& [broker, listing] : listings) {
+        const Status listed = check_has_trash(listing);
+        if (listed) {
+            add_response(survey, broker, *listing);
+        } else if (listed.error().detail == kFencedBroker) {
+            survey.gaps.push_back(fmt::format("broker {} is fenced", broker));
+        } else {
+            survey.gaps.push_back(fmt::format("broker {}: {}", broker, listed.error().detail));
+            if (!has_any) co_return fail(listed.error().code, survey.gaps.back());
         }
-        brokers.push_back(one.broker_id);
-        requests.push_back(
-            request_trash(client, {one.host, static_cast<uint16_t>(one.port)}, wanted, deadline));
-    }
-    const auto responses = co_await when_all(client.runtime(), std::move(requests));
-    const bool has_any =
-        std::ranges::any_of(responses, [](const auto& one) { return one.has_value(); });
-    for (size_t i = 0; i < responses.size(); ++i) {
-        if (responses[i]) {
-            add_response(survey, brokers[i], *responses[i]);
-            continue;
-        }
-        survey.gaps.push_back(
-            fmt::format("broker {}: {}", brokers[i], responses[i].error().detail));
-        if (!has_any) co_return fail(responses[i].error().code, survey.gaps.back());
     }
     // Without a recorded ISR, only the longest of all copies is known to be complete.
     for (auto& [id, topic] : survey.topics) {
@@ -112,6 +95,48 @@ Task<Result<TrashSurvey>> survey_once(Client& client,
 }
 
 }  // namespace
+
+Task<Result<LogDirListings>> list_log_dirs(Client& client,
+                                           protocol::DescribeLogDirsRequest request,
+                                           std::set<int32_t> brokers,
+                                           Instant deadline) {
+    CO_TRY(Connection* const first, co_await client.any(deadline));
+    protocol::DescribeClusterRequest describe;
+    describe.include_fenced_brokers = true;
+    CO_TRY(const auto cluster, co_await first->call(std::move(describe), deadline));
+    CO_TRY_STATUS(status_of(cluster.error_code, cluster.error_message));
+    LogDirListings listings;
+    std::vector<int32_t> asked;
+    std::vector<Task<Result<DescribeLogDirsResponse>>> requests;
+    for (const auto& one : cluster.brokers) {
+        if (!brokers.empty() && !brokers.contains(one.broker_id)) continue;
+        if (one.is_fenced) {
+            listings.emplace(one.broker_id,
+                             fail(ErrorCode::broker_not_available, std::string(kFencedBroker)));
+            continue;
+        }
+        asked.push_back(one.broker_id);
+        requests.push_back(request_log_dirs(client, {one.host, static_cast<uint16_t>(one.port)},
+                                            request, deadline));
+    }
+    auto responses = co_await when_all(client.runtime(), std::move(requests));
+    for (size_t i = 0; i < asked.size(); ++i) listings.emplace(asked[i], std::move(responses[i]));
+    co_return listings;
+}
+
+Task<Result<LogDirListings>> list_trash(Client& client,
+                                        protocol::DescribeLogDirsRequest request,
+                                        Instant deadline) {
+    request.ottla_trash = request.ottla_directories = true;
+    request.topics.emplace();
+    return list_log_dirs(client, std::move(request), {}, deadline);
+}
+
+Status check_has_trash(const Result<DescribeLogDirsResponse>& listing) {
+    if (!listing) return std::unexpected(listing.error());
+    if (listing->ottla_has_trash) return {};
+    return fail(ErrorCode::unsupported_version, "it runs Kafka or a version without the trash");
+}
 
 bool TrashedTopic::is_complete() const {
     std::set<int32_t> complete;

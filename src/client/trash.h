@@ -3,14 +3,30 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/trash_state.h"
 #include "client/client.h"
 #include "protocol/create_topics.h"
+#include "protocol/describe_log_dirs.h"
 
 namespace ottla::client {
+
+/// By broker id. A fenced broker is not asked, and has the error broker_not_available.
+using LogDirListings = std::map<int32_t, Result<protocol::DescribeLogDirsResponse>>;
+/// Of these registered brokers, or of all if `brokers` is empty.
+Task<Result<LogDirListings>> list_log_dirs(Client& client,
+                                           protocol::DescribeLogDirsRequest request,
+                                           std::set<int32_t> brokers,
+                                           Instant deadline);
+/// The directories and the trash of all brokers, without their replicas.
+Task<Result<LogDirListings>> list_trash(Client& client,
+                                        protocol::DescribeLogDirsRequest request,
+                                        Instant deadline);
+/// The error of such a listing, or unsupported_version if its broker has no trash.
+Status check_has_trash(const Result<protocol::DescribeLogDirsResponse>& listing);
 
 struct TrashedTopic {
     Uuid id;

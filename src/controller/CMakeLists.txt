@@ -2,7 +2,7 @@ ottla_module(controller PROTOCOL COLD
     UNIT access_rules.cc answers.cc broker_news.cc broker_sessions.cc brokers.cc directories.cc elections.cc
         event_counters.cc found_metadata.cc heartbeats.cc isr_changes.cc mutation_quotas.cc partitions.cc permits.cc
         placement.cc reassignments.cc refusal.cc topic_names.cc topics.cc upkeep.cc
-    UNIT balancer/balancer.cc balancer/driver.cc balancer/plan.cc balancer/usage.cc
+    UNIT balancer/balancer.cc balancer/driver.cc balancer/holdings.cc balancer/plan.cc balancer/usage.cc
     UNIT balancer/layout.cc balancer/departures.cc balancer/stored_loads.cc
         balancer/load_history.cc balancer/load_leveler.cc balancer/placement.cc
     UNIT clocks.cc decision_batches.cc driver.cc image_replay.cc proposer.cc snapshotter.cc

@@ -161,6 +161,40 @@ NewPartition place_on_copies(const MetadataImage& image,
     return placed;
 }
 
+/// Gives undeleted partitions new replicas in place of those whose brokers have left.
+class Replacements {
+public:
+    explicit Replacements(const MetadataImage& image) : image_(image) {
+        for (const auto& [id, broker] : image.brokers) {
+            const bool is_retiring = is_cordoned(image, id);
+            if (is_retiring && broker->fenced) stopped_.insert(id);
+            if (!is_retiring && is_active(image, id)) candidates_.push_back(id);
+        }
+    }
+
+    /// A broker that was emptied and stopped stays a replica only if no other can take its place.
+    void fill(std::vector<BrokerId>& replicas, size_t replication_factor) {
+        if (candidates_.empty()) return;
+        std::vector<BrokerId> filled = replicas;
+        std::erase_if(filled, [this](BrokerId one) { return stopped_.contains(one); });
+        std::ranges::rotate(candidates_, candidates_.begin() + 1);
+        while (filled.size() < replication_factor) {
+            const BrokerId next = next_replica(image_, candidates_, filled);
+            if (next == kNoBroker) break;
+            filled.push_back(next);
+        }
+        for (const BrokerId one : replicas) {
+            if (stopped_.contains(one) && filled.size() < replication_factor) filled.push_back(one);
+        }
+        replicas = std::move(filled);
+    }
+
+private:
+    const MetadataImage& image_;
+    std::vector<BrokerId> candidates_;
+    std::set<BrokerId> stopped_;
+};
+
 Result<std::vector<protocol::PartitionRecord>> partition_records(
     const MetadataImage& image, const Uuid& id, std::span<const PartitionCopies> partitions) {
     int64_t epoch = TrashEntry(image, id).deleted().value_or(metadata::DeletedTopic()).max_epoch;
@@ -173,8 +207,10 @@ Result<std::vector<protocol::PartitionRecord>> partition_records(
         return fail(ErrorCode::invalid_request, "The leader epoch is too high.");
     replicas = std::max<size_t>(std::min(replicas, image.brokers.size()), 1);
     std::vector<protocol::PartitionRecord> records;
+    Replacements replacements(image);
     for (const PartitionCopies& one : partitions) {
         NewPartition placed = place_on_copies(image, one, records.size());
+        replacements.fill(placed.replicas, one.before.replicas.size());
         if (placed.isr.empty()) {
             TRY(const auto fresh,
                 place_replicas(image, 1, static_cast<int16_t>(replicas), records.size()));
@@ -213,6 +249,7 @@ std::set<int32_t> add_unverified_copies(const Controller& controller,
         std::vector<int32_t> eligible;
         for (const BrokerId broker : partitions[i].before.complete) {
             if (image.broker(broker) != nullptr &&
+                std::ranges::count(record.replicas, broker.value()) != 0 &&
                 std::ranges::count(partitions[i].copies, broker.value(), &Copy::broker_id) == 0)
                 eligible.push_back(broker.value());
         }

@@ -175,7 +175,10 @@ private:
         co_return Status();
     }
     Task<> give_up_waiting() { co_return node_->lifecycle().retries().end(); }
-    Task<> start_finishing_recovery() { co_return node_->storage().start_finishing_recovery(); }
+    Task<> start_finishing_recovery() {
+        co_return node_->storage().start_finishing_recovery(
+            [this] { node_->trash().allow_moves(); });
+    }
     Task<bool> were_logs_closed() const { co_return node_->storage().directories().was_any_clean(); }
     Task<health::NodeState> control_health() const {
         broker::NodeReport report = node_->report();

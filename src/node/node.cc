@@ -31,6 +31,7 @@ Node::Node(broker::NodeFacts& facts,
                control_,
                [this](const Uuid& id) {
                    partitions_.placement().avoid_directory(id);
+                   partitions_.trash().avoid_directory(id);
                    membership_.lost(id);
                }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),
@@ -84,6 +85,8 @@ Task<Status> Node::open_quorum() {
     options.raft.known_end = directories.metadata_end();
     options.raft.self = {facts_.id, directories.identity().directory_id};
     if (facts_.is_controller) options.raft.own_endpoints = LogDirectories::voter_endpoints(facts_);
+    // Its other directories have the logs of a cluster, so it must not create a new one.
+    if (!directories.former_metadata_directory().is_zero()) options.raft.may_found = false;
     co_return co_await quorum_.open(std::move(options), metadata_);
 }
 
@@ -113,6 +116,7 @@ Status Node::check_found_settings() const {
 Task<Status> Node::join_quorum() {
     CO_TRY_STATUS(co_await quorum_.join());
     lifecycle_.runtime().spawn(clocks_.run());
+    co_await storage_.directories().note_metadata_directory();
     if (!quorum_.setup().others.empty()) CO_TRY_STATUS(check_served_levels(*quorum_.image()));
     if (facts_.is_controller) CO_TRY_STATUS(co_await registration_.register_controller());
     co_return co_await recovery_.run();
@@ -140,7 +144,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));
         runtime.spawn(relay_handovers(lifecycle_, control_, membership_));
-        runtime.spawn(report_usage(lifecycle_, control_, frontend_, membership_));
+        runtime.spawn(report_usage(lifecycle_, control_, frontend_, membership_, trash()));
     }
     requests_.assign_misplaced();
     partitions_.inventory().report_strays();

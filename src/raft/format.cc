@@ -171,11 +171,33 @@ Task<Result<bool>> awaits_others(FileSystem& files, std::string home, Beginning 
     co_return std::ranges::find(entries, kMetadataFolder, &DirectoryEntry::name) != entries.end();
 }
 
+bool fetches_metadata_again(const FormatOptions& options) {
+    return options.is_metadata_lost && options.beginning != Beginning::alone;
+}
+
+/// The operator's choices, if it is known where the metadata log was.
+std::unexpected<Error> refuse_without_metadata(const std::string& why,
+                                               const FormatOptions& options) {
+    if (options.missing_metadata_dir.is_zero()) return format_error(why);
+    const std::string id = to_string(options.missing_metadata_dir);
+    return format_error(fmt::format(
+        "{}. The metadata log was in the log directory with directory.id={}, which is missing. If "
+        "you have taken that out of use, copy its {} into the first of the remaining directories. "
+        "If it is permanently lost, {}",
+        why, id, kMetadataFolder,
+        options.beginning == Beginning::alone
+            ? "list the other controllers in controller.quorum.bootstrap.servers, or without any "
+              "see \"Replace a disk or a machine\" in docs/RECOVERY.md"
+            : fmt::format("start with --override ottla.lost.directories={} to fetch the metadata "
+                          "from the controllers, and to recreate the replicas of that directory",
+                          id)));
+}
+
 /// The metadata directory is formatted: is its log there, or may it be begun?
 Task<Result<bool>> must_write_checkpoints(Ports ports,
                                           std::vector<LogDirectory*> directories,
-                                          std::string home,
-                                          Beginning beginning) {
+                                          FormatOptions options) {
+    const std::string& home = options.metadata_dir;
     const std::string metadata_log = storage::join_path(home, kMetadataFolder);
     CO_TRY(const bool complete, co_await holds_metadata(ports.files, metadata_log));
     if (complete) co_return false;
@@ -188,23 +210,26 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
                         "log.dirs, or set metadata.log.dir to it",
                         home, directory->path()));
     }
+    if (fetches_metadata_again(options)) co_return true;
     for (const LogDirectory* directory : directories) {
         CO_TRY(const bool data, co_await holds_logs(ports.files, directory->path()));
         if (!data) continue;
-        co_return format_error(
+        co_return refuse_without_metadata(
             fmt::format("{} contains no metadata log, but {} contains topics: restore the metadata "
                         "log, or those topics would be lost. `ottla quorum recover` takes it from "
                         "another node, and on a single node sets the topics aside",
-                        metadata_log, directory->path()));
+                        metadata_log, directory->path()),
+            options);
     }
-    CO_TRY(const bool awaits, co_await awaits_others(ports.files, home, beginning));
+    CO_TRY(const bool awaits, co_await awaits_others(ports.files, home, options.beginning));
     if (awaits) co_return false;
     CO_TRY(const bool served, co_await was_served(ports.files, home));
     if (!served) co_return true;
-    co_return format_error(
+    co_return refuse_without_metadata(
         fmt::format("{} belongs to a node whose metadata log is in another log directory: check "
                     "that all directories are mounted and listed in log.dirs",
-                    home));
+                    home),
+        options);
 }
 
 }  // namespace
@@ -238,22 +263,22 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
     }
     const bool any = std::ranges::any_of(
         directories, [](const LogDirectory* one) { return one->meta().has_value(); });
-    if (!any) {
+    if (!any || (!home.meta() && fetches_metadata_again(options))) {
         CO_TRY_STATUS(co_await claim(ports, home, *options.cluster_id, options.node));
     } else if (!home.meta()) {
-        co_return format_error(
+        co_return refuse_without_metadata(
             fmt::format("{} should contain the metadata log but is empty, while other log "
                         "directories are in use: check that its disk is mounted, restore it, or "
                         "correct metadata.log.dir",
-                        home.path()));
+                        home.path()),
+            options);
     }
     identity.metadata_log = storage::join_path(home.path(), kMetadataFolder);
     CO_TRY(identity.bootstrap, co_await read_bootstrap(ports.files, home.path()));
     const bool has_bootstrap = !identity.bootstrap.empty();
     if (has_bootstrap && options.has_static_voters && options.beginning == Beginning::alone)
         options.beginning = Beginning::with_others;
-    CO_TRY(const bool is_incomplete,
-           co_await must_write_checkpoints(ports, directories, home.path(), options.beginning));
+    CO_TRY(const bool is_incomplete, co_await must_write_checkpoints(ports, directories, options));
     identity.formatted_now = is_incomplete && !has_bootstrap;
     if (identity.formatted_now) {
         CO_TRY_STATUS(co_await write_bootstrap(ports, home.path(), options.features));

@@ -18,7 +18,8 @@
 // crash anywhere leaves something that the next start recognises and completes. An empty directory
 // that was added to a formatted node joins it, once the metadata log says that it replaces none.
 // Refused, each with one clear sentence: founders without a common cluster id; directories of two clusters or
-// nodes; a metadata directory that is empty or lost its log while others hold data; data without meta.properties;
+// nodes; a metadata directory that is empty or lost its log while others hold data, unless the operator has given
+// its predecessor up; data without meta.properties;
 // an empty directory where one is missing.
 // Errors: invalid_argument, inconsistent_cluster_id, and those of the file system.
 #pragma once
@@ -56,6 +57,10 @@ struct FormatOptions {
     std::vector<VoterEndpoint> controller_endpoints;
     /// FeatureLevel records of a new cluster, metadata.version first.
     std::vector<VersionedRecord> features;
+    /// The directory that had the metadata log in the last run, if it is missing now. Otherwise zero.
+    Uuid missing_metadata_dir{};
+    /// ottla.lost.directories names it: a node that knows other controllers begins with an empty metadata log.
+    bool is_metadata_lost = false;
 };
 
 /// What a formatted node knows about itself.

@@ -52,7 +52,9 @@ Result<Raft> Raft::create(RaftStart start) {
     if (!raft.may_vote_ || !raft.voters().is_only(raft.self_.id) || raft.is_voter()) return raft;
     return fail(ErrorCode::invalid_argument,
                 fmt::format("node {} is the only voter in its metadata log, but with a different "
-                            "directory id: directory.id in meta.properties has changed",
+                            "directory id: directory.id in meta.properties has changed. If you "
+                            "have moved the metadata log to another directory, run `ottla quorum "
+                            "recover FILE --execute`",
                             raft.self_.id.value()));
 }
 

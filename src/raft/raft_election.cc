@@ -32,8 +32,9 @@ void Raft::begin() {
             "all of them must be prepared and running to elect one");
     } else if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
-            "the metadata log is empty and ottla.allow.new.cluster=false: waiting for a controller "
-            "that has the cluster's metadata");
+            "the metadata log is empty and ottla.allow.new.cluster=false, or its disk was "
+            "replaced: "
+            "waiting for a controller that has the cluster's metadata");
     } else if (founding_needs_all_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
             "the metadata log is empty and ottla.new.cluster.requires.all.voters=true: a new "

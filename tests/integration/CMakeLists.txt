@@ -6,7 +6,7 @@ if(NOT OTTLA_HARDENING OR NOT OTTLA_USER_FLAGS MATCHES " -O[^0]" OR OTTLA_SANITI
     list(REMOVE_ITEM names hardening)
 endif()
 # Plain `./dev test` leaves these out.
-set(long_tests agreement backpressure console_history continuous_backup erase extreme_requests large_decisions large_records
+set(long_tests agreement backpressure console_history continuous_backup departure disk_procedures erase extreme_requests large_decisions large_records
     long_absence mirror_switch partitions refused_calls resources restore_guards runbooks slow_disk slow_links
     stay_up weak_evidence)
 foreach(name ${names})

@@ -20,6 +20,7 @@ ottla_units(ottla_simulator
     UNIT balancer_watch.cc share_history.cc workload_move.cc workload_share.cc
     UNIT slow_disk_scenario.cc
     UNIT handover_scenario.cc
+    UNIT departure_scenario.cc
     UNIT recovery_node.cc recovery_scenario.cc
     UNIT mirror_gateway.cc mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc load_scenario.cc
@@ -60,6 +61,7 @@ ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing recovery)
 ottla_holds(30 backup handover mirror overload slow-disk)
 ottla_holds(5 load)
+ottla_holds(20 departure)
 ottla_holds(15 quorum-balancer quorum-mixed quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)
 ottla_holds(3 transaction-points)
@@ -82,6 +84,7 @@ ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group ac
 ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
 ottla_finds_bugs(quorum-registry append-schema-unfenced confirm-schema-early read-stale-schemas)
 ottla_finds_bugs(quorum-trash undelete-worst-copy)
+ottla_finds_bugs(departure move-trash-unsynced)
 ottla_finds_bugs(quorum-expiry ignore-purges)
 ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload serve-unchecked-object
     ignore-later-remote-aborts)

@@ -41,6 +41,8 @@ public:
     Process& process;
     bool has_served = false;                    ///< in any of its lives
     std::vector<std::string> lost_directories;  ///< by directory.id
+    /// These come last, so they override those of the cluster.
+    std::vector<std::pair<std::string, std::string>> own_settings;
 
 private:
     ClusterWorld& cluster_;

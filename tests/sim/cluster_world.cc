@@ -119,6 +119,7 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
     }
     for (const auto& [name, value] : mood.broker) set(name, value);
     for (const auto& [name, value] : options.wrong_settings) set(name, value);
+    for (const auto& [name, value] : node.own_settings) set(name, value);
     return settings;
 }
 

@@ -170,6 +170,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"mirror-without-comparison", {"mirror"}, {"(mirror invariant 7)"}},
     // A connection that moves to another shard loses the first request that it had already read.
     {"move-drops-request", {"cluster"}, {"unexpected correlation id"}},
+    // The copy of a log that leaves a cordoned directory's trash is not synced.
+    {"move-trash-unsynced", {"departure"}, {"departure: cannot undelete"}},
     // A batch enters the journal while an earlier one of its client waits for admission.
     {"overtake-queued-batch", {"cluster"}, {"OUT_OF_ORDER_SEQUENCE_NUMBER"}},
     // The pending file reuses the place of entries that are not committed yet.

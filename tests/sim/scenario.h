@@ -49,6 +49,7 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_registry_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_trash_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_departure_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options);

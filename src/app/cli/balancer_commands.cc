@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "app/cli/take_survey.h"
+#include "app/cli/departure_report.h"
 #include "base/settings/balancer.h"
 #include "client/retry.h"
 #include "health/cluster.h"
@@ -28,7 +28,7 @@ using GoalStatus = protocol::ListPartitionReassignmentsResponse::OttlaGoal;
 constexpr std::string_view kDecommissionGoal = "decommission";
 constexpr Duration kStatusInterval = std::chrono::seconds(1);
 
-Status check_response(int16_t code, const std::optional<std::string>& message) {
+Status check_error(int16_t code, const std::optional<std::string>& message) {
     if (code == 0) return {};
     return fail(ErrorCode{code}, message.value_or(std::string(name_of(ErrorCode{code}))));
 }
@@ -41,7 +41,7 @@ Task<Result<BalancerStatus>> request_status_once(Session session,
     request.ottla_decommission = leaving;
     CO_TRY(client::Connection* const connection, co_await session.client.any(session.deadline()));
     CO_TRY(auto response, co_await connection->call(std::move(request), session.deadline()));
-    CO_TRY_STATUS(check_response(response.error_code, response.error_message));
+    CO_TRY_STATUS(check_error(response.error_code, response.error_message));
     if (!response.ottla_balancer.mode.empty()) co_return std::move(response.ottla_balancer);
     co_return fail(ErrorCode::unsupported_version,
                    "the balancer needs Ottla 0.3 or later on every node; `ottla broker drain` and "
@@ -144,6 +144,7 @@ public:
     bool executes = false;
     bool cancels = false;
     bool waits = true;
+    bool accepts_loss = false;
 
     Task<Status> run(Session session) override {
         const std::vector<int32_t> assumed = cancels ? std::vector<int32_t>() : brokers;
@@ -157,12 +158,18 @@ public:
         if (!why.empty()) co_return fail(ErrorCode::invalid_config, "cannot decommission: " + why);
         CO_TRY_STATUS(co_await change_list(session));
         print_moves(session, status, kDecommissionGoal);
-        const std::string warning = co_await voter_warning(session, status);
+        departure::Places leaving;
+        for (const int32_t broker : brokers) leaving.insert({broker});
+        DepartureReport report(session, std::move(leaving));
+        for (const auto& one : status.leaving) report.add_retiring(one.broker_id);
+        CO_TRY(const departure::Verdict verdict, co_await report.look());
+        report.warn(verdict);
+        const std::string warning = voter_warning(report, verdict);
         if (!warning.empty()) notice(warning);
         notice(executes ? "the controller moves the replicas, also if this command ends; `ottla "
                           "cluster balancer` shows the progress"
                         : "dry run, nothing was changed: add --execute to apply this plan");
-        if (executes && waits) co_return co_await wait_until_empty(session);
+        if (executes && waits) co_return co_await wait_until_empty(session, report);
         co_return Status();
     }
 
@@ -201,42 +208,30 @@ private:
         CO_TRY(const auto response,
                co_await connection->call(std::move(request), session.deadline()));
         for (const auto& one : response.responses)
-            CO_TRY_STATUS(check_response(one.error_code, one.error_message));
+            CO_TRY_STATUS(check_error(one.error_code, one.error_message));
         co_return Status();
     }
 
     /// Empty if the quorum can spare these brokers, together with those of earlier commands.
-    Task<std::string> voter_warning(Session session, const BalancerStatus& status) const {
-        const auto quorum = co_await request_quorum(session, std::nullopt);
-        if (!quorum)
-            co_return "before you stop a node, check with `ottla quorum describe` that it is not a voter";
-        const auto& voters = quorum->state.current_voters;
-        std::vector<int32_t> own;
-        size_t staying = 0;
-        for (const auto& voter : voters) {
-            const auto is_same = [&voter](const auto& one) {
-                return one.broker_id == voter.replica_id;
-            };
-            if (std::ranges::count(brokers, voter.replica_id) > 0) {
-                own.push_back(voter.replica_id);
-            } else if (std::ranges::none_of(status.leaving, is_same)) {
-                ++staying;
-            }
-        }
-        if (own.empty()) co_return "";
-        const bool has_majority = staying * 2 > voters.size();
+    static std::string voter_warning(const DepartureReport& report,
+                                     const departure::Verdict& verdict) {
+        const std::optional<bool> is_dynamic = report.is_quorum_dynamic();
+        if (!is_dynamic)
+            return "before you stop a node, check with `ottla quorum describe` that it is not a "
+                   "voter";
+        if (verdict.leaving_voters.empty()) return "";
         // The controller removes dynamic voters by itself while three remain.
-        if (has_majority && staying >= 3 && !voters.front().replica_directory_id.is_zero())
-            co_return "";
-        co_return fmt::format(
+        if (verdict.keeps_majority && verdict.staying_voters >= 3 && *is_dynamic) return "";
+        return fmt::format(
             "node {} will remain a voter of the metadata quorum{}. Keep it running until other "
             "controllers have taken its place (\"Add a controller\" in docs/OPERATIONS.md). To "
             "remove one voter at a time: {}",
-            number_list(own).plain, has_majority ? "" : ", and the cluster stops without it",
-            health::how_to_remove_voter(own.front()));
+            number_list(verdict.leaving_voters).plain,
+            verdict.keeps_majority ? "" : ", and the cluster stops without it",
+            health::how_to_remove_voter(verdict.leaving_voters.front()));
     }
 
-    Task<Status> wait_until_empty(Session session) const {
+    Task<Status> wait_until_empty(Session session, DepartureReport& report) const {
         std::string shown;
         std::string advice;
         const std::vector<int32_t> none;
@@ -247,10 +242,14 @@ private:
             if (!are_listed) {
                 CO_TRY(status, co_await request_status(session, brokers));
             }
-            CO_TRY(const int64_t replicas, replicas_left(status));
+            CO_TRY(int64_t replicas, replicas_left(status));
             if (replicas == 0) {
-                advice = co_await voter_warning(session, status);
-                break;
+                CO_TRY(const departure::Verdict verdict, co_await report.settle());
+                // An undelete may just have given it replicas again.
+                replicas = verdict.replica_count();
+                advice = voter_warning(report, verdict);
+                if (replicas == 0) CO_TRY_STATUS(report.conclude(verdict, accepts_loss));
+                if (replicas == 0) break;
             }
             const GoalStatus goal = goal_of(status);
             if (!are_listed && goal.running == 0)
@@ -283,6 +282,7 @@ Result<std::unique_ptr<Command>> read_decommission(Arguments& arguments) {
     command->executes = arguments.flag("--execute");
     command->cancels = arguments.flag("--cancel");
     command->waits = !arguments.flag("--no-wait");
+    command->accepts_loss = arguments.flag("--accept-loss");
     if (command->executes && command->cancels)
         return usage_error("--execute and --cancel exclude each other");
     if (!command->executes && !command->waits) return usage_error("--no-wait requires --execute");

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "app/cli/balancer_commands.h"
+#include "app/cli/departure_report.h"
+#include "app/cli/drain_directory.h"
 #include "app/cli/moving.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
@@ -96,36 +98,67 @@ public:
 };
 
 /// Neither draining nor unregistering takes a node out of the metadata quorum.
-Task<> warn_if_voter(Session session, int32_t node) {
-    const auto quorum = co_await request_quorum(session, std::nullopt);
-    if (!quorum) co_return;
-    for (const auto& voter : quorum->state.current_voters) {
-        if (voter.replica_id != node) continue;
+void warn_if_voter(const departure::Verdict& verdict) {
+    for (const int32_t node : verdict.leaving_voters) {
         notice(
-            fmt::format("node {} remains a voter of the metadata quorum, so the cluster is not "
-                        "healthy without it. To remove it: {}",
-                        node, health::how_to_remove_voter(node)));
+            fmt::format("node {} remains a voter of the metadata quorum, so the cluster {} "
+                        "without it. To remove it: {}",
+                        node, verdict.keeps_majority ? "is not healthy" : "stops",
+                        health::how_to_remove_voter(node)));
     }
 }
 
 class Drain final : public Command {
 public:
     int32_t broker = -1;
+    std::optional<std::string> log_dir;
     MoveWish wish;
+    bool accepts_loss = false;
 
     Task<Status> run(Session session) override {
+        if (log_dir) {
+            departure::Place place{broker, *log_dir};
+            co_return co_await drain_directory(session, std::move(place), wish, accepts_loss);
+        }
         // A plan that cannot work leaves the broker as it is. The second one has the newest topics too.
         CO_TRY(Plan plan, co_await make_plan(session));
-        co_await warn_if_voter(session, broker);
+        DepartureReport report(session, {departure::Place{broker}});
+        CO_TRY(const departure::Verdict verdict, co_await report.look());
+        warn_if_voter(verdict);
         if (wish.execute) {
             co_await cordon(session);
             CO_TRY(plan, co_await make_plan(session));
         }
-        co_return co_await show_and_move(session, std::move(plan.moves), std::move(plan.left),
-                                         wish);
+        const bool has_moves = !plan.moves.empty() || !plan.left.empty();
+        if (has_moves) report.warn(verdict);
+        CO_TRY_STATUS(
+            co_await show_and_move(session, std::move(plan.moves), std::move(plan.left), wish));
+        if (wish.execute) co_return co_await finish(session, report);
+        co_return has_moves ? Status() : report.conclude(verdict, accepts_loss);
     }
 
 private:
+    /// Topics can be deleted or undeleted during the moves, so only the verdict after them counts.
+    Task<Status> finish(Session session, DepartureReport& report) const {
+        constexpr int kMaxRounds = 10;
+        for (int round = 1;; ++round) {
+            CO_TRY(const departure::Verdict verdict, co_await report.settle());
+            if (verdict.replicas.empty()) co_return report.conclude(verdict, accepts_loss);
+            const std::string left =
+                fmt::format("broker {} still has {} replica(s), first of topic {}", broker,
+                            verdict.replica_count(), verdict.replicas.front().name);
+            CO_TRY(Plan plan, co_await make_plan(session));
+            if (round == kMaxRounds || !plan.left.empty())
+                co_return fail(ErrorCode::replica_not_available, left + ": repeat this command");
+            if (plan.moves.empty()) {
+                CO_TRY_STATUS(co_await session.client.runtime().sleep_for(std::chrono::seconds(1)));
+                continue;
+            }
+            notice(left + ": moving them too");
+            CO_TRY_STATUS(co_await move_replicas(session, std::move(plan.moves), wish));
+        }
+    }
+
     struct Plan {
         std::vector<Move> moves;
         std::vector<Left> left;
@@ -171,7 +204,6 @@ public:
     Task<Status> run(Session session) override {
         client::Administration administration(session.client);
         CO_TRY(const auto cluster, co_await administration.cluster(session.deadline()));
-        CO_TRY(const Placed placed, co_await ask_placement(session));
         const auto known =
             std::ranges::find(cluster.brokers, broker,
                               &client::DescribeClusterResponse::DescribeClusterBroker::broker_id);
@@ -181,8 +213,9 @@ public:
                 fmt::format("broker {} is still running and would register again: stop it first",
                             broker));
         }
-        const auto left = std::ranges::count_if(
-            placed.partitions, [this](const PlacedPartition& one) { return one.is_on(broker); });
+        DepartureReport report(session, {departure::Place{broker}});
+        CO_TRY(const departure::Verdict verdict, co_await report.look());
+        const int64_t left = verdict.replica_count();
         if (left > 0 && !is_forced) {
             co_return fail(
                 ErrorCode::invalid_request,
@@ -194,7 +227,8 @@ public:
         CO_TRY_STATUS(co_await administration.unregister_broker(broker, session.deadline()));
         const Rows rows{.columns = {"unregistered"}, .rows = {{int64_t{broker}}}};
         print(render(rows, session.format));
-        co_await warn_if_voter(session, broker);
+        report.show(verdict);
+        warn_if_voter(verdict);
         co_return Status();
     }
 };
@@ -212,6 +246,9 @@ Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {
     if (verb == "drain") {
         auto drain = std::make_unique<Drain>();
         TRY(drain->wish, take_move_wish(arguments));
+        TRY(drain->log_dir, arguments.option("--log-dir"));
+        if (drain->log_dir == "") return usage_error("--log-dir requires a path");
+        drain->accepts_loss = arguments.flag("--accept-loss");
         TRY(drain->broker, take_id(arguments, verb));
         return drain;
     }

@@ -9,6 +9,7 @@
 
 #include "app/cli/cli.h"
 #include "app/cli/config_changes.h"
+#include "app/cli/drain_directory.h"
 #include "app/cli/usage.h"
 #include "client/configs.h"
 #include "ottla/settings.h"
@@ -95,7 +96,14 @@ public:
     std::vector<client::ConfigChange> changes;
 
     Task<Status> run(Session session) override {
-        co_return co_await change_configs(session, resource.what, resource.name, changes);
+        CO_TRY_STATUS(co_await change_configs(session, resource.what, resource.name, changes));
+        const bool cordons = std::ranges::any_of(changes, [](const client::ConfigChange& one) {
+            return one.name == "cordoned.log.dirs" && one.value;
+        });
+        const auto broker = parse_node_id(resource.name);
+        if (cordons && resource.what == ConfigOf::broker && broker)
+            co_await report_cordon(session, *broker);
+        co_return Status();
     }
 };
 

@@ -208,6 +208,9 @@ Examples:
                     unregisters them once they are stopped
   --no-wait         do not wait until they are empty
   drain --execute   also cordons the broker: it gets no new partitions until uncordon
+  --log-dir DIR     drain only this directory, into the others of the same broker
+  --accept-loss     succeed although the last copy of a deleted topic or of a set-aside
+                    log is still there
   --at-once N       default: 20
   --throttle RATE   bytes per second and broker, such as 50M; default: unlimited
 

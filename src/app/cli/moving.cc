@@ -141,7 +141,11 @@ private:
             std::vector<PartitionReplicas> some;
             for (size_t i = begun; i < end; ++i)
                 some.push_back({moves_[i].from.topic, moves_[i].from.index, moves_[i].to});
-            CO_TRY_STATUS(co_await administration.reassign(std::move(some), session_.deadline()));
+            const Status begins =
+                co_await administration.reassign(std::move(some), session_.deadline());
+            // A topic may be deleted meanwhile. `verify` finds any other move that has not begun.
+            if (!begins && begins.error().code != ErrorCode::unknown_topic_or_partition)
+                co_return begins;
             CO_TRY_STATUS(co_await wait_for(begun, end));
             begun = end;
         }
@@ -286,6 +290,11 @@ Task<Status> set_cordoned(Session session, int32_t broker, bool is_cordoned) {
                                              session.deadline());
 }
 
+Task<Status> move_replicas(Session session, std::vector<Move> moves, MoveWish wish) {
+    Mover mover(session, std::move(moves));
+    co_return co_await mover.execute(wish);
+}
+
 Task<Status> show_and_move(Session session,
                            std::vector<Move> moves,
                            std::vector<Left> left,
@@ -310,8 +319,7 @@ Task<Status> show_and_move(Session session,
     } else if (!wish.execute) {
         print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
     } else {
-        Mover mover(session, std::move(moves));
-        CO_TRY_STATUS(co_await mover.execute(wish));
+        CO_TRY_STATUS(co_await move_replicas(session, std::move(moves), wish));
     }
     if (left.empty()) co_return Status();
     co_return fail(ErrorCode::leader_not_available,

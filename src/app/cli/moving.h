@@ -37,7 +37,8 @@ Task<Result<Placed>> ask_placement(Session session);
 /// broker as fenced.
 Task<Result<Placed>> ask_destinations(Session session);
 
-/// Fails, after all of `moves`, if anything is `left`.
+Task<Status> move_replicas(Session session, std::vector<Move> moves, MoveWish wish);
+/// Prints the plan first. Fails, after all of `moves`, if anything is `left`.
 Task<Status> show_and_move(Session session,
                            std::vector<Move> moves,
                            std::vector<Left> left,

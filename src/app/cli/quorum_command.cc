@@ -22,9 +22,15 @@ using Replica = protocol::DescribeQuorumResponse::ReplicaState;
 /// A controller that fetched so recently is running.
 constexpr int64_t kRunningMs = 10'000;
 
+/// A node whose metadata directory has changed is listed with both for a while. The later one counts.
 const Replica* find(const std::vector<Replica>& replicas, int32_t id) {
-    const auto found = std::ranges::find(replicas, id, &Replica::replica_id);
-    return found == replicas.end() ? nullptr : &*found;
+    const Replica* found = nullptr;
+    for (const Replica& one : replicas) {
+        if (one.replica_id == id &&
+            (found == nullptr || one.last_fetch_timestamp > found->last_fetch_timestamp))
+            found = &one;
+    }
+    return found;
 }
 
 /// The clock of the leader, which wrote all of these times.
@@ -141,6 +147,12 @@ public:
                                   "controller first",
                                   id));
         }
+        if (find(quorum.state.current_voters, id) != nullptr) {
+            co_return fail(ErrorCode::invalid_request,
+                           fmt::format("node {0} is a voter with another directory: if its disk "
+                                       "has changed, run `ottla quorum remove-voter {0}` first",
+                                       id));
+        }
         const client::Voter voter{id, observer->replica_directory_id};
         CO_TRY_STATUS(
             co_await administration.add_voter(voter, listener_of(quorum), at, session.deadline()));
@@ -243,7 +255,8 @@ Result<std::unique_ptr<Command>> read_quorum_command(Arguments& arguments) {
 }  // namespace quorum_verbs
 
 int quorum_command(Arguments arguments) {
-    if (Arguments rest = arguments; rest.word() == "recover") return recover_command(std::move(rest));
+    if (Arguments rest = arguments; rest.word() == "recover")
+        return recover_command(std::move(rest));
     return run_parsed(std::move(arguments), quorum_verbs::read_quorum_command);
 }
 

@@ -53,8 +53,9 @@ inline constexpr std::string_view kQuorumUsage =
     "       --force: remove a voter although it is still running";
 inline constexpr std::string_view kBrokerUsage =
     "usage: ottla broker list\n"
-    "       ottla broker decommission ID... [--execute [--no-wait] | --cancel]\n"
-    "       ottla broker drain ID [--execute [--at-once N] [--throttle RATE]]\n"
+    "       ottla broker decommission ID... [--execute [--no-wait | --accept-loss] | --cancel]\n"
+    "       ottla broker drain ID [--log-dir DIR] [--accept-loss]\n"
+    "                          [--execute [--at-once N] [--throttle RATE]]\n"
     "       ottla broker uncordon ID\n"
     "       ottla broker unregister ID [--force]\n"
     "       drain prints a plan; --execute carries it out, --at-once N moves at a time\n"

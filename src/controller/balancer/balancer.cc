@@ -292,6 +292,7 @@ Balancer::Effects Balancer::remove(BrokerId broker, Instant now) {
     effects.records.emplace_back(cluster_config(setting::kOttlaBalancerDecommission.name, others));
     effects.log_lines.push_back(
         fmt::format("broker {} is decommissioned and unregistered", broker.value()));
+    std::ranges::move(departure::describe(plan_.verdict), std::back_inserter(effects.log_lines));
     return effects;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/numbers.h"
 #include "base/settings/balancer.h"
+#include "controller/balancer/holdings.h"
 #include "controller/balancer/load_leveler.h"
 #include "controller/balancer/stored_loads.h"
 #include "controller/placement.h"
@@ -378,6 +379,11 @@ private:
             }
         }
         add_steps(Goal::decommission);
+        departure::Places leaving;
+        for (const BrokerId broker : options_.decommission) leaving.insert({broker.value()});
+        plan_.verdict = departure::judge(leaving, kept_logs(image_, input_.seen.usage));
+        std::string& waiting = plan_.of(Goal::decommission).waiting;
+        if (waiting.empty()) waiting = departure::describe_loss(plan_.verdict);
     }
 
     void relieve_disks() {

@@ -18,6 +18,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/departure.h"
 #include "controller/balancer/departures.h"
 #include "controller/balancer/load_history.h"
 #include "ottla/settings.h"
@@ -97,6 +98,8 @@ struct Plan {
     std::array<GoalStatus, kGoalNames.size()> goals;
     /// The replicas of each decommissioned broker.
     std::map<BrokerId, int64_t> leaving;
+    /// What else leaves with them.
+    departure::Verdict verdict;
     std::shared_ptr<OfflineReplicas> offline = std::make_shared<OfflineReplicas>();
     std::shared_ptr<const LoadHistory> loads;
     /// They store those loads.

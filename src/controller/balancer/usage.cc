@@ -21,8 +21,8 @@ PartitionId id_of(const protocol::BrokerHeartbeatRequest::OttlaReplicaSize& repl
 }  // namespace
 
 void Usage::set(BrokerId broker, UsageReport report) {
-    if (std::max({report.replicas.size(), report.disks.size(), report.traffic.size()}) >
-        kMaxReportEntries)
+    if (std::max({report.replicas.size(), report.disks.size(), report.traffic.size(),
+                  report.missing_trash.size(), report.set_aside.size()}) > kMaxReportEntries)
         return;
     report.average_bytes = std::clamp<int64_t>(report.average_bytes, 0, kMaxAverageBytes);
     for (auto& replica : report.replicas)

@@ -8,6 +8,7 @@
 
 #include "base/time_slice.h"
 #include "config/cordoned.h"
+#include "config/node_facts.h"
 #include "contracts/node_view.h"
 #include "contracts/purge_progress.h"
 #include "features/administration/administration.h"
@@ -98,6 +99,7 @@ Moves plan_moves(const AdminContext& context,
 
 /// What all shards have in one directory.
 struct DirectoryPicture {
+    Uuid id;
     bool is_offline = false;
     std::vector<storage::LogUse> logs;
 };
@@ -110,6 +112,7 @@ Task<std::map<std::string, DirectoryPicture>> picture_of_all(AdminContext contex
         const auto uses = co_await std::move(asking);
         for (const storage::DirectoryUse& use : uses) {
             DirectoryPicture& picture = all[use.log_dir];
+            picture.id = use.directory_id;
             picture.is_offline = picture.is_offline || use.is_offline;
             picture.logs.insert(picture.logs.end(), use.logs.begin(), use.logs.end());
         }
@@ -187,6 +190,12 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
         result.is_cordoned =
             broker::is_cordoned(context.services().metadata.settings(), path) ||
             metadata::decommissioned_brokers(context.image()).contains(context.services().node.id);
+        if (request.ottla_directories) {
+            const Settings& configured = context.services().node.settings;
+            result.ottla_directory_id = picture.id;
+            result.ottla_has_metadata_log = broker::has_metadata_log(configured, path);
+            result.ottla_is_only_for_metadata = broker::is_only_for_metadata(configured, path);
+        }
         if (picture.is_offline) {
             result.error_code = to_wire(ErrorCode::kafka_storage_error);
             response.results.push_back(std::move(result));

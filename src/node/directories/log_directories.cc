@@ -6,14 +6,20 @@
 #include "base/printable.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
+#include "base/uuid.h"
 #include "config/log_dirs.h"
 #include "metadata/delta.h"
 #include "storage/directory/interrupted_moves.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
 
 namespace ottla::node {
 
 namespace {
+
+/// "0 <directory id>": lets a start name the metadata directory after its disk is gone.
+constexpr std::string_view kMetadataNoteFile = ".ottla-metadata-directory";
+constexpr std::string_view kMetadataNoteVersion = "0 ";
 
 /// log.dirs, or log.dir, with the directory of the metadata log in front.
 std::vector<std::string> paths_of(const Settings& settings) {
@@ -173,6 +179,38 @@ Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
                             in_quotes(*id), kMaxBytes));
 }
 
+Task<> LogDirectories::read_metadata_notes() {
+    constexpr uint64_t kMaxBytes = 128;
+    const auto& home = directories_.front()->meta();
+    for (const auto& directory : directories_) {
+        if (!directory->meta()) continue;
+        const auto bytes = co_await storage::read_file(
+            ports_.files, storage::join_path(directory->path(), kMetadataNoteFile), kMaxBytes);
+        if (!bytes || !bytes->text().starts_with(kMetadataNoteVersion)) continue;
+        const std::string_view line = bytes->text().substr(0, bytes->text().find('\n'));
+        const std::optional<Uuid> id = parse_uuid(line.substr(kMetadataNoteVersion.size()));
+        if (!id) continue;
+        metadata_notes_[directory->path()] = *id;
+        if (!home || home->directory_id != *id) former_metadata_ = *id;
+    }
+}
+
+/// A note that is missing or old only makes the message of a refused start less helpful.
+Task<> LogDirectories::note_metadata_directory() {
+    for (const auto& directory : directories_) {
+        const std::string path = storage::join_path(directory->path(), kMetadataNoteFile);
+        const Uuid noted = metadata_notes_[directory->path()];
+        storage::DirectorySync syncs(ports_.files, directory->served().sync_state);
+        if (directory == directories_.front()) {
+            if (!noted.is_zero()) (void)co_await storage::remove_file(ports_.files, path);
+        } else if (noted != identity_.directory_id) {
+            const std::string text =
+                fmt::format("{}{}\n", kMetadataNoteVersion, to_string(identity_.directory_id));
+            (void)co_await syncs.replace_file(path, Buffer::copy_of(text));
+        }
+    }
+}
+
 Task<Status> LogDirectories::format(raft::Beginning beginning,
                                     std::optional<std::string> cluster_id,
                                     std::vector<raft::VersionedRecord> first_records) {
@@ -181,6 +219,15 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
     options.has_static_voters = !facts_.settings.list(setting::kControllerQuorumVoters).empty();
     if (are_new()) options.cluster_id = std::move(cluster_id);
     options.metadata_dir = directories_.front()->path();
+    co_await read_metadata_notes();
+    if (!former_metadata_.is_zero() &&
+        std::ranges::count(served(), former_metadata_, &storage::ServedDirectory::directory_id) ==
+            0) {
+        options.missing_metadata_dir = former_metadata_;
+        options.is_metadata_lost =
+            std::ranges::count(facts_.settings.list(setting::kOttlaLostDirectories),
+                               to_string(former_metadata_)) != 0;
+    }
     options.node = facts_.id;
     options.controller_endpoints = voter_endpoints(facts_);
     if (first_records.empty() ||

@@ -8,6 +8,7 @@
 // others and with its failure, and no other member knows it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -44,6 +45,10 @@ public:
 
     /// Cluster, metadata directory and what its bootstrap checkpoint says.
     [[nodiscard]] const raft::NodeIdentity& identity() const { return identity_; }
+    /// The directory that had the metadata log in the last run, if that is another one now. Otherwise zero.
+    [[nodiscard]] const Uuid& former_metadata_directory() const { return former_metadata_; }
+    /// Once the node has the cluster's metadata: notes in each other directory which one has the metadata log.
+    Task<> note_metadata_directory();
     /// Of a start that is refused: no lock file stays in an empty directory, perhaps the place of a disk that is
     /// not mounted.
     Task<> leave_as_found();
@@ -91,6 +96,7 @@ private:
     Status note_offline(storage::ServedDirectory directory, const Error& why);
     Status take_offline(const storage::LogDirectory& directory, const Error& why);
     Task<Status> check_offline_are_unused();
+    Task<> read_metadata_notes();
     Task<Status> make_parents(std::string path);
     [[nodiscard]] std::vector<storage::LogDirectory*> pointers() const;
 
@@ -101,6 +107,9 @@ private:
     std::vector<storage::ServedDirectory> offline_;
     raft::NodeIdentity identity_;
     bool founded_ = false;
+    /// What each directory says about the metadata directory, by path.
+    std::map<std::string, Uuid> metadata_notes_;
+    Uuid former_metadata_;
 };
 
 }  // namespace ottla::node

@@ -151,14 +151,16 @@ std::string NodeStorage::metadata_directory() const {
     return storage::parent_path(directories_->identity().metadata_log);
 }
 
-void NodeStorage::start_finishing_recovery() {
+void NodeStorage::start_finishing_recovery(std::move_only_function<void()> on_finished) {
     if (!std::exchange(finishing_recovery_, true))
-        lifecycle_.runtime().spawn(finish_recovery_in_background());
+        lifecycle_.runtime().spawn(finish_recovery_in_background(std::move(on_finished)));
 }
 
-Task<> NodeStorage::finish_recovery_in_background() {
+Task<> NodeStorage::finish_recovery_in_background(std::move_only_function<void()> on_finished) {
     const Gate::Pass pass = lifecycle_.background().enter();
-    if (pass) co_await finish_recovery();
+    if (!pass) co_return;
+    co_await finish_recovery();
+    on_finished();
 }
 
 Task<> NodeStorage::finish_recovery() {

@@ -40,7 +40,7 @@ public:
     /// directories that the metadata has for this node.
     Task<Status> serve(std::vector<Uuid> expected);
     /// In the background. Until it is done, records can be read, and appends wait.
-    void start_finishing_recovery();
+    void start_finishing_recovery(std::move_only_function<void()> on_finished);
     /// The same in place, unless it was started.
     Task<> finish_recovery_before_close();
     /// `epoch`: of this process as a broker, or -1.
@@ -60,7 +60,7 @@ public:
 
 private:
     void log_warnings();
-    Task<> finish_recovery_in_background();
+    Task<> finish_recovery_in_background(std::move_only_function<void()> on_finished);
     Task<> finish_recovery();
     Task<Status> finish_recovery_of(size_t index);
     Task<> take_offline(std::string log_dir, Error why);

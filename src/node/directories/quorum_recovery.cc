@@ -200,7 +200,10 @@ Status QuorumRecovery::check_voters() {
         if (!named) return fail(ErrorCode::invalid_argument, "--voters: " + named.error().detail);
         voters_ = named->static_voters;
     }
-    if (voters_.voters.empty() && chosen().is_empty() && setup.beginning == raft::Beginning::alone)
+    const raft::VoterSet* const old = chosen().copy.quorum.voters();
+    const bool is_alone = setup.beginning == raft::Beginning::alone &&
+                          (chosen().is_empty() || (old != nullptr && old->is_only(node_.id)));
+    if (voters_.voters.empty() && is_alone)
         voters_.voters.push_back({{node_.id, {}}, LogDirectories::voter_endpoints(node_)});
     if (voters_.voters.empty())
         return fail(ErrorCode::invalid_argument, "name the new voters: --voters ID@HOST:PORT,...");

@@ -13,6 +13,8 @@
 #include "base/settings/balancer.h"
 #include "config/node_facts.h"
 #include "controller/balancer/usage.h"
+#include "controller/placement.h"
+#include "metadata/trash.h"
 #include "node/membership/traffic_meter.h"
 #include "ottla/workers.h"
 
@@ -53,6 +55,49 @@ balancer::UsageReport replica_sizes(const DirectoryUses& uses,
     return report;
 }
 
+/// How the trash of this broker differs from what the metadata says about it.
+void add_trash(const broker::TrashListing& listing,
+               const metadata::MetadataImage& image,
+               BrokerId self,
+               balancer::UsageReport& report) {
+    const auto add = [&report](auto& list, auto entry) {
+        const bool is_full = list.size() == balancer::Usage::kLargestReplicas;
+        if (!is_full) list.push_back(std::move(entry));
+        report.is_trash_truncated = report.is_trash_truncated || is_full;
+    };
+    const metadata::Broker* const registered = image.broker(self);
+    if (registered == nullptr) return;
+    using Heartbeat = protocol::BrokerHeartbeatRequest;
+    for (const auto& topic : listing) {
+        std::set<int32_t> complete;
+        for (const auto& log : topic.logs) {
+            if (!controller::serves(*registered, log.directory)) continue;
+            if (log.is_complete) complete.insert(log.partition);
+            if (topic.state == std::to_underlying(TrashState::unexplained))
+                add(report.set_aside,
+                    Heartbeat::OttlaSetAsideLog{topic.topic_id, topic.name, log.partition,
+                                                log.last_epoch, log.end_offset});
+        }
+        if (topic.is_busy || topic.state != std::to_underlying(TrashState::deleted)) continue;
+        int32_t index = 0;
+        for (const auto& partition : metadata::TrashEntry(image, topic.topic_id).partitions()) {
+            if (std::ranges::count(partition.complete, self) != 0 && !complete.contains(index))
+                add(report.missing_trash, Heartbeat::OttlaMissingLog{topic.topic_id, index});
+            ++index;
+        }
+    }
+}
+
+Task<> measure_trash(broker::Shard& control, Trash& trash, balancer::UsageReport& report) {
+    const broker::TrashListing listing = co_await trash.list({});
+    const metadata::ImagePtr image = control.services().metadata.image_pointer();
+    auto compare = [&, self = control.services().node.id] {
+        add_trash(listing, *image, self, report);
+        return true;
+    };
+    (void)co_await run_on_worker(control.runtime(), compare);
+}
+
 Task<balancer::UsageReport> measure_usage(broker::Shard& control) {
     DirectoryUses uses;
     for (uint32_t index = 0; index < control.router().count(); ++index) {
@@ -84,24 +129,29 @@ Task<balancer::UsageReport> measure_usage(broker::Shard& control) {
 Task<> report_usage(Lifecycle& lifecycle,
                     broker::Shard& control,
                     server::Frontend& frontend,
-                    Membership& membership) {
+                    Membership& membership,
+                    Trash& trash) {
     const Gate::Pass inside = lifecycle.background().enter();
     const broker::MetadataView& view = control.services().metadata;
     std::optional<Instant> last_report;
     TrafficMeter traffic(frontend);
     bool was_busy = false;
+    bool was_shrinking = false;
     while (inside && !lifecycle.is_stopping()) {
         const Duration interval =
             std::chrono::milliseconds(view.settings().number(setting::kOttlaBalancerIntervalMs));
         const bool is_busy = view.image().config_value(metadata::ResourceType::broker, "",
                                                        metadata::kBalancerMoves) != nullptr;
         const Instant now = control.runtime().now();
-        const bool is_due = std::exchange(was_busy, is_busy) || is_busy || !last_report ||
-                            now >= *last_report + interval;
+        const bool is_shrinking = !metadata::decommissioned_brokers(view.image()).empty();
+        const bool has_changed = std::exchange(was_shrinking, is_shrinking) != is_shrinking;
+        const bool is_due = std::exchange(was_busy, is_busy) || is_busy || has_changed ||
+                            !last_report || now >= *last_report + interval;
         if (is_due && view.image().brokers.size() > 1) {
             last_report = now;
             TrafficMeter::Rates rates = co_await traffic.measure(interval);
             balancer::UsageReport report = co_await measure_usage(control);
+            if (is_shrinking) co_await measure_trash(control, trash, report);
             report.has_traffic = true;
             report.traffic = std::move(rates);
             membership.report_usage(std::move(report));

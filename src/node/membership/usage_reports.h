@@ -4,6 +4,7 @@
 
 #include "node/lifecycle/lifecycle.h"
 #include "node/membership/membership.h"
+#include "node/partitions/trash.h"
 #include "server/frontend.h"
 #include "shard/shard.h"
 
@@ -13,6 +14,7 @@ namespace ottla::node {
 Task<> report_usage(Lifecycle& lifecycle,
                     broker::Shard& control,
                     server::Frontend& frontend,
-                    Membership& membership);
+                    Membership& membership,
+                    Trash& trash);
 
 }  // namespace ottla::node

@@ -8,23 +8,13 @@
 
 #include "base/java_text.h"
 #include "base/settings/logs.h"
-#include "base/settings/quorum.h"
 #include "base/uuid.h"
+#include "config/cordoned.h"
 #include "metadata/directory_ids.h"
 #include "metadata/name_case.h"
 #include "node/partitions/lost_replicas.h"
 
 namespace ottla::node {
-namespace {
-
-/// Apache Kafka looks for no topics there.
-bool is_only_for_metadata(const Settings& settings, const std::string& path) {
-    if (settings.find(setting::kMetadataLogDir) != path) return false;
-    return std::ranges::count(settings.list(setting::kLogDirs), path) == 0 &&
-           std::ranges::count(settings.list(setting::kLogDir), path) == 0;
-}
-
-}  // namespace
 
 void LogPlacement::add_directories(std::vector<storage::ServedDirectory> directories) {
     CHECK(hosted_.empty(), "the directories are known before a replica is placed");
@@ -195,7 +185,8 @@ std::string LogPlacement::choose_directory(const metadata::MetadataImage& image,
         const bool has_failed =
             avoided_.contains(directory.directory_id) ||
             (self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0);
-        return std::tuple{has_failed, is_only_for_metadata(config_.settings, directory.path),
+        return std::tuple{has_failed,
+                          broker::is_only_for_metadata(config_.settings, directory.path),
                           needs_case && ignoring_case_.contains(directory.path), cordoned,
                           logs_in_directory_[directory.path]};
     };

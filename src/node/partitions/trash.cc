@@ -221,7 +221,8 @@ Task<Status> Trash::read_details(Key key) {
     co_return Status();
 }
 
-std::optional<broker::TrashListing::value_type> Trash::describe(const Uuid& id) const {
+std::optional<broker::TrashListing::value_type> Trash::describe(
+    const Uuid& id, const std::vector<std::string>& targets) const {
     const PartitionKey first{id, PartitionIndex{0}};
     const TrashEntry recorded(*image_, id);
     const std::optional<metadata::DeletedTopic> deleted = recorded.deleted();
@@ -241,6 +242,7 @@ std::optional<broker::TrashListing::value_type> Trash::describe(const Uuid& id) 
         if (!entry.is_read) topic.is_busy = true;
         if (!entry.details || own == TrashState::purging) continue;
         ListedLog& log = topic.logs.emplace_back(entry.details->log);
+        log.is_moving = should_move(at->first, targets);
         topic.since_ms = entry.details->since.value();
         topic.partitions = std::min(log.partition, metadata::kMaxTrashPartitions) + 1;
         const auto index = static_cast<size_t>(log.partition);
@@ -285,8 +287,9 @@ Task<broker::TrashListing> Trash::list(Uuid held) {
     auto read = [this, &keys](size_t i) { return read_details(keys[i]); };
     (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, read);
     TimeSlice slice(runtime_);
+    const std::vector<std::string> targets = move_targets();
     for (const Uuid& id : ids) {
-        if (auto topic = describe(id)) listing.push_back(*std::move(topic));
+        if (auto topic = describe(id, targets)) listing.push_back(*std::move(topic));
         if (slice.is_over()) co_await slice.yield();
     }
     co_return listing;
@@ -312,6 +315,8 @@ Task<> Trash::run() {
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
         for (auto& [path, pending] : pending_space_) pending.end_removal();
+        if (may_move_ && !is_moving_ && !entries_.empty() && !move_targets().empty())
+            background_.spawn(move_all());
         size_.set(std::ssize(entries_));
         const Instant next =
             entries_.empty() ? kNever : std::min(next_check_, runtime_.now() + interval);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "controller/balancer/holdings.h"
 #include "metadata/changes.h"
 #include "metadata/extensions.h"
 #include "metadata/trash.h"
@@ -17,18 +18,19 @@ class TrashTest : public ControllerTest {
 protected:
     void SetUp() override {
         ControllerTest::SetUp();
-        for (int32_t id = 1; id <= 3; ++id) {
-            BrokerRegistrationRequest request = registration(id, 1);
-            request.features.push_back(
-                {std::string(metadata::kOttlaVersion), 0, metadata::kTrashLevel});
-            const auto decision = controller.register_broker(request, OldIncarnation::is_gone, end);
-            apply(decision.records);
-            apply(beat(id, decision.response.broker_epoch).records);
-        }
+        for (int32_t id = 1; id <= 3; ++id) join_with_trash(id);
         NewTopic one = assigned("t", {{0, {1, 2, 3}}});
         one.configs = {{"file.delete.delay.ms", "5000"}};
         create(one);
         topic_id = controller.image().topic("t")->id;
+    }
+    void join_with_trash(int32_t id) {
+        BrokerRegistrationRequest request = registration(id, 1);
+        request.features.push_back(
+            {std::string(metadata::kOttlaVersion), 0, metadata::kTrashLevel});
+        const auto decision = controller.register_broker(request, OldIncarnation::is_gone, end);
+        apply(decision.records);
+        apply(beat(id, decision.response.broker_epoch).records);
     }
     std::vector<MetadataRecord> deletion(std::string name, int64_t now = 1000) {
         const DeleteTopicsRequest request{.topic_names = {std::move(name)}};
@@ -113,6 +115,35 @@ TEST_F(TrashTest, ACopyFromOutsideTheIsrIsNeitherInSyncNorEligible) {
     ASSERT_EQ(undelete({{1, 5}, {3, 4}}), ErrorCode::none);
     EXPECT_EQ(partition("u", 0).isr, std::vector{BrokerId{1}});
     EXPECT_TRUE(partition("u", 0).eligible.empty()) << "broker 2 is too old to withdraw";
+}
+
+TEST_F(TrashTest, OtherBrokersTakeThePlaceOfThoseThatHaveLeft) {
+    apply(deletion("t"));
+    for (int32_t id = 4; id <= 6; ++id) join_with_trash(id);
+    for (const int32_t id : {2, 3})
+        apply(beat(id, controller.image().broker(BrokerId{id})->epoch.value(), true).records);
+    apply(controller.unregister_broker({.broker_id = 2}).records);
+    for (const char* id : {"3", "4"})
+        apply({protocol::ConfigRecord{4, id, "cordoned.log.dirs", "*"}});
+    ASSERT_EQ(undelete({{1, 5}}), ErrorCode::none);
+    EXPECT_TRUE(std::ranges::is_permutation(partition("u", 0).replicas,
+                                            std::vector{BrokerId{1}, BrokerId{5}, BrokerId{6}}));
+    EXPECT_EQ(partition("u", 0).isr, std::vector{BrokerId{1}});
+}
+
+TEST_F(TrashTest, TheBalancerCountsOnlyTheCopiesThatBrokersStillHave) {
+    apply(deletion("t"));
+    balancer::Usage usage;
+    const auto is_safe = [&] {
+        return departure::judge({departure::Place{1}, departure::Place{2}},
+                                balancer::kept_logs(controller.image(), usage))
+            .is_safe();
+    };
+    EXPECT_TRUE(is_safe());
+    usage.set(BrokerId{3}, {.missing_trash = {{topic_id, 0}}});
+    EXPECT_FALSE(is_safe());
+    for (const int32_t id : {1, 2}) usage.set(BrokerId{id}, {.missing_trash = {{topic_id, 0}}});
+    EXPECT_TRUE(is_safe());
 }
 
 TEST_F(TrashTest, BeyondItsBoundTheOldestTopicsLeave) {

@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The procedures "Take a disk out of use" and "Replace a disk or a machine", for the first of two disks."""
+
+import os
+import pathlib
+import re
+import shutil
+import unittest
+
+from departure_test import LINES, fill, in_sync, said, set_aside
+from dynamic_quorum_test import FoundedAlone, controller_address, voters
+from harness import OTTLA, Broker, cli, run
+from local_cluster import LocalCluster, ask, wait_until
+from restore_guards_test import refusal_of_start
+from runbooks_test import is_healthy
+from tiered import FAST, consume, create, produce, wait_until_remote
+
+DOCS = pathlib.Path(__file__).parents[2] / "docs"
+MANUAL = (DOCS / "OPERATIONS.md").read_text() + (DOCS / "RECOVERY.md").read_text()
+
+
+def typed(line, node, target):
+    """Runs a line of the manual for this node."""
+    assert line in MANUAL, line
+    values = {"ID": getattr(node, "number", 1), "/disk1": node.data, "/disk2": second(node)}
+    values["HOST:PORT"] = controller_address(node)
+    program, *words = re.sub("|".join(values), lambda word: str(values[word[0]]), line).split()
+    if program != "ottla":
+        return run(program, *words)
+    if "server.properties" in words:
+        words.remove("server.properties")
+        return run(OTTLA, *words, *node.command()[2:])
+    return cli(target, *words)
+
+
+def second(node):
+    return os.path.join(node.directory, "second")
+
+
+def with_two_disks(node):
+    node.overrides.append(f"log.dirs={node.data},{second(node)}")
+    return node
+
+
+def take_out(node, target, voter_count=None):
+    """`voter_count` is that of a dynamic quorum."""
+    text = typed("ottla broker drain ID --log-dir /disk1 --execute", node, target).stderr.decode()
+    assert "has the metadata log" in text, text
+    assert ("remove-voter" in text) == ((voter_count or 0) > 1), text
+    if (voter_count or 0) > 1:
+        typed("ottla quorum remove-voter ID --force", node, target)
+    node.stop()
+    node.overrides.append(f"log.dirs={second(node)}")
+    assert "copy its __cluster_metadata-0" in refusal_of_start(node)
+    typed("cp -a /disk1/__cluster_metadata-0 /disk2/", node, target)
+    shutil.rmtree(node.data)
+    if voter_count == 1:
+        assert "quorum recover" in refusal_of_start(node), node.lines
+        typed("ottla quorum recover server.properties --execute", node, target)
+    node.start()
+    typed("ottla broker uncordon ID", node, target)
+    if (voter_count or 0) > 1:
+        typed("ottla quorum add-voter ID HOST:PORT", node, target)
+
+
+def replace(node, target, is_dynamic_voter=False):
+    node.kill()
+    shutil.rmtree(node.data)
+    if is_dynamic_voter:
+        wait_until(lambda: cli(target, "quorum", "remove-voter", str(node.number), check=False).returncode == 0)
+    node.overrides.append(re.search(r"ottla\.lost\.directories=[-\w]+", refusal_of_start(node))[0])
+    assert os.listdir(node.data) == [], "a mount point stays empty"
+    node.start()
+    node.overrides.pop()
+    if is_dynamic_voter:
+        typed("ottla quorum add-voter ID HOST:PORT", node, target)
+
+
+class ThreeVoters(unittest.TestCase):
+    def start(self, is_dynamic):
+        cluster = FoundedAlone() if is_dynamic else LocalCluster()
+        for node in cluster.nodes:
+            with_two_disks(node)
+        self.enterContext(cluster)
+        if is_dynamic:
+            for node in cluster.nodes[1:]:
+                cli(cluster, "quorum", "add-voter", str(node.number), controller_address(node))
+            addresses = ",".join(controller_address(node) for node in cluster.nodes)
+            for node in cluster.nodes:
+                node.overrides.append(f"controller.quorum.bootstrap.servers={addresses}")
+        for topic in ("live", "orders"):
+            fill(cluster, topic, "1,2,3")
+        cli(cluster, "topic", "delete", "orders")
+        return cluster
+
+    def expect_whole(self, cluster, *deleted):
+        """Also after the loss of a voter whose disks were left alone."""
+        wait_until(lambda: is_healthy(cluster))
+        self.assertEqual(voters(cluster), [1, 2, 3])
+        for topic in deleted:
+            cli(cluster, "topic", "undelete", topic)
+        wait_until(lambda: in_sync(cluster, "orders") == [[1, 2, 3]] * 2)
+        cluster.nodes[2].stop()
+        cli(cluster, "topic", "create", "later", "--replication-factor", "2")
+        for topic in ("live", *deleted):
+            self.assertEqual(sorted(consume(cluster, topic)), LINES)
+
+    def take_out_two(self, is_dynamic):
+        cluster = self.start(is_dynamic)
+        fill(cluster, "single", "1")
+        cli(cluster, "topic", "delete", "single")
+        for node in cluster.nodes[:2]:
+            take_out(node, cluster, 3 if is_dynamic else None)
+            wait_until(lambda: is_healthy(cluster))
+        self.assertEqual([row["complete"] for row in ask(cluster, "topic", "trash")], [True, True])
+        self.expect_whole(cluster, "orders", "single")
+
+    def replace_two(self, is_dynamic):
+        cluster = self.start(is_dynamic)
+        for node in cluster.nodes[:2]:
+            replace(node, cluster, is_dynamic)
+            wait_until(lambda: is_healthy(cluster))
+            node.restart("stop")
+            wait_until(lambda: is_healthy(cluster))
+        self.expect_whole(cluster, "orders")
+
+    def test_the_first_disk_of_a_static_voter_is_taken_out_of_use(self):
+        self.take_out_two(is_dynamic=False)
+
+    def test_the_first_disk_of_a_dynamic_voter_is_taken_out_of_use(self):
+        self.take_out_two(is_dynamic=True)
+
+    def test_the_first_disk_of_a_static_voter_is_replaced(self):
+        self.replace_two(is_dynamic=False)
+
+    def test_the_first_disk_of_a_dynamic_voter_is_replaced(self):
+        self.replace_two(is_dynamic=True)
+
+    def test_a_broker_without_a_vote_replaces_its_first_disk_and_takes_it_out_of_use(self):
+        cluster = self.enterContext(LocalCluster())
+        node = with_two_disks(cluster.join())
+        node.restart("stop")
+        fill(cluster, "live", "1,2,4")
+        replace(node, cluster)
+        wait_until(lambda: is_healthy(cluster))
+        take_out(node, cluster)
+        wait_until(lambda: in_sync(cluster, "live") == [[1, 2, 4]] * 2)
+
+    def test_two_voters_with_new_first_disks_create_no_second_cluster(self):
+        cluster = self.start(is_dynamic=False)
+        *replaced, intact = cluster.nodes
+        for node in cluster.nodes:
+            node.kill()
+        for node in replaced:
+            shutil.rmtree(node.data)
+            node.overrides.append(re.search(r"ottla\.lost\.directories=[-\w]+", refusal_of_start(node))[0])
+            node.overrides.append("ottla.votes.without.log=true")
+            node.spawn()
+        for node in replaced:
+            node.wait_for_log("waiting for a controller that has the cluster's metadata")
+        intact.start()
+        self.assertEqual([row["topic"] for row in ask(intact, "topic", "list")], ["live"])
+
+
+class OnlyNode(unittest.TestCase):
+    def test_the_trash_set_aside_logs_and_the_metadata_leave_the_first_disk(self):
+        node = with_two_disks(Broker(*FAST))
+        node.overrides.append(f"ottla.remote.storage={node.directory}/store")
+        os.mkdir(f"{node.directory}/store")
+        self.enterContext(node)
+        set_aside(node)
+        for topic in ("live", "orders"):
+            fill(node, topic, "1")
+        tiered = [f"{number:02000}" for number in range(1500)]
+        create(node, "tiered", partitions=2)
+        produce(node, "tiered", (f"{number}:{line}" for number, line in enumerate(tiered)), "--key-separator", ":")
+        wait_until_remote(node, "tiered", 2)
+        for topic in ("orders", "tiered"):
+            cli(node, "topic", "delete", topic)
+        self.assertIn("not a log directory", said(node, "broker drain 1 --log-dir /nowhere --execute", code=1))
+        self.assertIn("dry run", said(node, f"broker drain 1 --log-dir {node.data}/"))
+        take_out(node, node, voter_count=1)
+        self.assertIn("no other log directory", said(node, f"broker drain 1 --log-dir {second(node)}", code=1))
+        for topic in ("orders", "tiered", "found"):
+            cli(node, "topic", "undelete", topic)
+        for topic in ("live", "orders", "found"):
+            self.assertEqual(sorted(consume(node, topic)), LINES)
+        self.assertEqual(sorted(consume(node, "tiered")), tiered)
+
+    def test_a_cordon_alone_moves_the_trash(self):
+        node = self.enterContext(with_two_disks(Broker()))
+        fill(node, "orders", "1")
+        cli(node, "topic", "delete", "orders")
+        self.assertIn("--log-dir", said(node, f"config alter broker 1 --set cordoned.log.dirs={second(node)}"))
+        wait_until(lambda: not [name for name in os.listdir(second(node)) if name.startswith("orders")])
+        node.kill()
+        node.overrides.append(f"log.dirs={node.data}")
+        node.start()
+        cli(node, "topic", "undelete", "orders")
+        self.assertEqual(sorted(consume(node, "orders")), LINES)
+
+    def test_the_logs_on_the_second_disk_outlast_the_first(self):
+        node = self.enterContext(with_two_disks(Broker()))
+        cli(node, "config", "alter", "broker", "1", "--set", f"cordoned.log.dirs={node.data}")
+        fill(node, "orders", "1")
+        node.kill()
+        shutil.rmtree(node.data)
+        self.assertIn("Replace a disk or a machine", refusal_of_start(node))
+        node.overrides.append(f"log.dirs={second(node)},{node.data}")
+        typed("ottla quorum recover server.properties --accept-loss --execute", node, node)
+        node.start()
+        wait_until(lambda: [row["partitions"] for row in ask(node, "topic", "trash")] == [2])
+        cli(node, "topic", "undelete", "orders")
+        self.assertEqual(sorted(consume(node, "orders")), LINES)
+
+
+if __name__ == "__main__":
+    unittest.main()
