@@ -97,6 +97,11 @@ Result<std::vector<ListenerConfig>> controller_endpoints(const Settings& setting
         const bool is_everywhere = one.host.empty() || one.host == "0.0.0.0" || one.host == "::";
         if (is_everywhere) one.host = host_name.empty() ? "localhost" : host_name;
     }
+    // As in Kafka, the first is the one on which this node connects to others.
+    const auto names = settings.list(setting::kControllerListenerNames);
+    std::ranges::stable_sort(endpoints, {}, [&names](const ListenerConfig& one) {
+        return std::ranges::find(names, one.name);
+    });
     return endpoints;
 }
 

@@ -119,6 +119,8 @@ public:
     /// The same in two steps. The second takes long, and uses nothing that heartbeats change.
     void load_image(const metadata::MetadataImage& committed);
     void index_topic_names();
+    /// They change by control records, which are not replayed here.
+    void set_voters(std::vector<BrokerId> voters) { image_.voters = std::move(voters); }
     /// `end`: the log's end behind these records.
     Status replay(std::span<const protocol::MetadataRecord> records,
                   Offset end,

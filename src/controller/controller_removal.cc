@@ -22,7 +22,8 @@ Decision<protocol::UnregisterControllerResponse> unregister_controller(
     } else if (image.metadata_version() < kFirstMetadataVersion) {
         response.error_code = wire_code(ErrorCode::unsupported_version);
         response.error_message = fmt::format(
-            "Unregistering a controller needs metadata.version {} (4.4-IV2); the cluster has {}.",
+            "Unregistering a controller needs metadata.version {} (4.4-IV2); the cluster has {}. "
+            "A controller that is not a voter holds back no upgrade, so it may stay registered.",
             kFirstMetadataVersion, image.metadata_version());
     } else if (image.controllers.find(id) == nullptr) {
         response.error_code = wire_code(ErrorCode::controller_id_not_registered);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// UnregisterController (KIP-1312): forgets a controller that will not come back. Its registration
-// would otherwise keep the cluster at the feature levels that it supported. The set of voters does
-// not change.
+// UnregisterController (KIP-1312): forgets a controller that will not come back. Apache Kafka's
+// controllers would otherwise keep the cluster at the feature levels that it supported. The set of
+// voters does not change.
 // pure
 #pragma once
 

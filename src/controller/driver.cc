@@ -46,6 +46,10 @@ private:
     FoundMetadata& judge_;
 };
 
+ImageReplay::QuorumRecords applied_quorum(const raft::RaftDriver& raft) {
+    return {raft.applied_kraft_version(), raft.applied_voters().ids()};
+}
+
 Buffer standby_response(int16_t version) {
     const protocol::BrokerHeartbeatResponse standby{
         .error_code = wire_code(ErrorCode::not_controller), .ottla_is_standby = true};
@@ -102,7 +106,7 @@ Task<Status> ControllerDriver::start() {
         if (caught_up && !raft_->is_leader()) {
             // If the snapshot has everything, the first fetch may not have come back to publish it.
             if (replay_.has_new_snapshot() && !replay_.is_running())
-                publish(replay_.update_image_now(raft_->applied_kraft_version()));
+                publish(replay_.update_image_now(applied_quorum(*raft_)));
             if (replay_.has_new_snapshot()) {
                 (void)co_await replayed_.wait();
                 continue;
@@ -120,8 +124,9 @@ Task<Status> ControllerDriver::catch_up(Instant deadline) { return raft_->catch_
 
 Task<Result<Buffer>> ControllerDriver::raft_answer(protocol::ApiKey key,
                                                    int16_t version,
-                                                   Buffer body) {
-    return raft_->answer(key, version, std::move(body));
+                                                   Buffer body,
+                                                   std::string listener) {
+    return raft_->answer(key, version, std::move(body), std::move(listener));
 }
 
 std::optional<Endpoint> ControllerDriver::endpoint_of(BrokerId id) const {
@@ -393,6 +398,7 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
     // The controller's image has the level of the moment when it became active.
     metadata::MetadataImage current = controller_.image();
     current.kraft_version = raft_->kraft_version();
+    current.voters = raft().voters().ids();
     // All of the request or nothing.
     const auto judged = update_features(current, controller_.settings(), request);
     if (judged.response.error_code != 0)
@@ -460,7 +466,7 @@ Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
 }
 
 Task<> ControllerDriver::caught_up() {
-    publish(co_await replay_.update_image(raft_->applied_kraft_version()));
+    publish(co_await replay_.update_image(applied_quorum(*raft_)));
     replayed_.notify_all();
 }
 

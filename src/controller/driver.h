@@ -118,7 +118,10 @@ public:
     /// not_controller while nobody leads, request_timed_out.
     Task<Status> catch_up(Instant deadline);
     /// What another node asks the metadata log itself: raft::RaftDriver::answer.
-    Task<Result<Buffer>> raft_answer(protocol::ApiKey key, int16_t version, Buffer body);
+    Task<Result<Buffer>> raft_answer(protocol::ApiKey key,
+                                     int16_t version,
+                                     Buffer body,
+                                     std::string listener);
     /// The controller listener of a voter or of the leader, as far as anybody said.
     [[nodiscard]] std::optional<Endpoint> endpoint_of(BrokerId id) const;
 

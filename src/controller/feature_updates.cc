@@ -67,8 +67,8 @@ Status check_nodes(const metadata::MetadataImage& image, std::string_view name, 
     for (const auto& [id, broker] : image.brokers) {
         TRY_STATUS(check_node("Broker", id, broker->features, name, level));
     }
-    for (const auto& [id, node] : image.controllers) {
-        TRY_STATUS(check_node("Controller", id, node->features, name, level));
+    for (const metadata::ControllerNode* const node : image.voting_controllers()) {
+        TRY_STATUS(check_node("Controller", node->id, node->features, name, level));
     }
     return {};
 }

@@ -82,22 +82,23 @@ Task<Status> ImageReplay::replay(std::span<const Buffer> batches) {
     co_return Status();
 }
 
-Task<ImageReplay::Update> ImageReplay::update_image(int16_t kraft_version) {
+Task<ImageReplay::Update> ImageReplay::update_image(QuorumRecords quorum) {
     CHECK(!is_running_, "no worker uses the delta");
-    auto work = [this, kraft_version] { return finish(kraft_version); };
+    auto work = [this, &quorum] { return finish(quorum); };
     is_running_ = true;
     Finished finished = co_await run_on_worker(runtime_, work, has_large_delta_);
     is_running_ = false;
     co_return install(std::move(finished));
 }
 
-ImageReplay::Update ImageReplay::update_image_now(int16_t kraft_version) {
+ImageReplay::Update ImageReplay::update_image_now(const QuorumRecords& quorum) {
     CHECK(!is_running_, "no worker uses the delta");
-    return install(finish(kraft_version));
+    return install(finish(quorum));
 }
 
-ImageReplay::Finished ImageReplay::finish(int16_t kraft_version) {
-    delta_.set_kraft_version(kraft_version);
+ImageReplay::Finished ImageReplay::finish(const QuorumRecords& quorum) {
+    delta_.set_kraft_version(quorum.kraft_version);
+    delta_.set_voters(quorum.voters);
     Finished next{delta_.finish(end_, epoch_, timestamp_)};
     next.changes =
         has_new_snapshot_ ? metadata::changes_between(*image_, *next.image) : delta_.changes();

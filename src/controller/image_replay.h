@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "controller/bootstrap_snapshot.h"
 #include "metadata/delta.h"
@@ -24,6 +25,12 @@ public:
         metadata::MetadataChanges changes;
     };
 
+    /// What the log's control records say, which the quorum replays itself.
+    struct QuorumRecords {
+        int16_t kraft_version = 0;
+        std::vector<BrokerId> voters;
+    };
+
     /// With `always_uses_worker`, even a short batch is replayed on a worker.
     ImageReplay(Runtime& runtime, bool always_uses_worker);
 
@@ -31,9 +38,9 @@ public:
     Status load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot);
     Task<Status> replay(std::span<const Buffer> batches);
     /// Makes what was replayed the new `image()`.
-    Task<Update> update_image(int16_t kraft_version);
+    Task<Update> update_image(QuorumRecords quorum);
     /// The same on the shard itself.
-    Update update_image_now(int16_t kraft_version);
+    Update update_image_now(const QuorumRecords& quorum);
 
     /// Empty before the first update.
     [[nodiscard]] const metadata::ImagePtr& image() const { return image_; }
@@ -56,7 +63,7 @@ private:
     /// These three change only `delta_` and `bootstrap_`, and may run on a worker thread.
     Status replay_batches(std::span<const Buffer> batches);
     Status replay_batch(const BatchView& batch);
-    Finished finish(int16_t kraft_version);
+    Finished finish(const QuorumRecords& quorum);
     Update install(Finished finished);
 
     Runtime& runtime_;

@@ -150,6 +150,7 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
     if (is_administration) (void)co_await administration_lock_.take(1);
     (void)co_await lock_.take(1);
     quotas_.follow(controller_.image());
+    controller_.set_voters(raft_.raft().voters().ids());
     const bool on_worker = is_for_worker(request);
     std::optional<Controller> copy;
     if (on_worker && uses_sessions(request.key)) copy.emplace(controller_.copy_for_elections());
@@ -256,6 +257,7 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
     if (check_leader(epoch)) {
         const Instant now = runtime_.now();
         controller_.sessions().advance(now);
+        controller_.set_voters(raft_.raft().voters().ids());
         controller_.sessions().quorum_heard(raft_.raft().majority_heard(now));
         std::optional<Controller> copy;
         if (is_cluster_large()) copy.emplace(controller_.copy_for_elections());

@@ -59,6 +59,7 @@ public:
     /// In log order. After an error the delta is of no use.
     Status replay(const protocol::MetadataRecord& record);
     void set_kraft_version(int16_t version) { after_.kraft_version = version; }
+    void set_voters(std::vector<BrokerId> voters) { after_.voters = std::move(voters); }
 
     /// The image behind the records so far.
     [[nodiscard]] ImagePtr finish(Offset end, LeaderEpoch epoch, WallTime timestamp) const;

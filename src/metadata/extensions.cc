@@ -15,6 +15,11 @@ namespace {
 
 constexpr std::string_view kExtensionPrefixes[] = {"ottla.", "confluent.key.", "confluent.value."};
 
+bool is_below(const FeatureRanges& features, int16_t level) {
+    const auto found = features.find(kOttlaVersion);
+    return found == features.end() || found->second.max < level;
+}
+
 }  // namespace
 
 bool has_schema_registry(const MetadataImage& image) {
@@ -37,30 +42,36 @@ Status check_not_registry_topic(const MetadataImage& image,
                             topic, change));
 }
 
+BrokerId first_controller_below(const MetadataImage& image, int16_t level) {
+    for (const ControllerNode* const node : image.voting_controllers()) {
+        if (is_below(node->features, level)) return node->id;
+    }
+    return kNoBroker;
+}
+
 BrokerId first_node_below(const MetadataImage& image, int16_t level) {
-    const auto first_of = [level](const auto& nodes) {
-        for (const auto& [id, node] : nodes) {
-            const auto found = node->features.find(kOttlaVersion);
-            if (found == node->features.end() || found->second.max < level) return id;
-        }
-        return kNoBroker;
-    };
-    const BrokerId broker = first_of(image.brokers);
-    return broker != kNoBroker ? broker : first_of(image.controllers);
+    for (const auto& [id, broker] : image.brokers) {
+        if (is_below(broker->features, level)) return id;
+    }
+    return first_controller_below(image, level);
+}
+
+std::optional<ExtensionLevel> level_of_setting(std::string_view name) {
+    const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
+    if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return std::nullopt;
+    if (name == "ottla.deletion.protection") return ExtensionLevel{kTrashLevel, "0.4"};
+    if (name == "ottla.backup.enable") return ExtensionLevel{kContinuousBackupLevel, "0.5"};
+    return ExtensionLevel{0, "0.3"};
 }
 
 Status check_extension_setting(const MetadataImage& image, std::string_view name) {
-    const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
-    if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return {};
-    std::pair<int16_t, std::string_view> since{0, "0.3"};
-    if (name == "ottla.deletion.protection") since = {kTrashLevel, "0.4"};
-    if (name == "ottla.backup.enable") since = {kContinuousBackupLevel, "0.5"};
-    const BrokerId node = first_node_below(image, since.first);
+    const std::optional<ExtensionLevel> since = level_of_setting(name);
+    const BrokerId node = since ? first_node_below(image, since->level) : kNoBroker;
     if (node == kNoBroker) return {};
     return fail(ErrorCode::invalid_config,
                 fmt::format("{} needs Ottla {} or later on every node, but node {} runs Kafka or "
                             "an older version: upgrade or unregister it",
-                            name, since.second, node.value()));
+                            name, since->release, node.value()));
 }
 
 std::string find_extension_setting(const MetadataImage& image) {

@@ -4,6 +4,7 @@
 // pure
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,7 +30,7 @@ Status check_not_registry_topic(const MetadataImage& image,
                                 std::string_view topic,
                                 std::string_view change);
 
-/// The first of the registered brokers or controllers without that feature, or kNoBroker.
+/// The first of the registered brokers without that feature, or kNoBroker.
 template <class Nodes>
 BrokerId first_without_extensions(const Nodes& nodes) {
     for (const auto& [id, node] : nodes) {
@@ -38,8 +39,16 @@ BrokerId first_without_extensions(const Nodes& nodes) {
     return kNoBroker;
 }
 
-/// The first registered broker or controller whose ottla.version is below `level`, or kNoBroker.
+/// The first registered broker or voting controller whose ottla.version is below `level`, or kNoBroker.
 BrokerId first_node_below(const MetadataImage& image, int16_t level);
+/// The same among the voting controllers.
+BrokerId first_controller_below(const MetadataImage& image, int16_t level);
+/// The first level of ottla.version that knows this topic or group setting, and its release. Nothing for Kafka's.
+struct ExtensionLevel {
+    int16_t level = 0;
+    std::string_view release;
+};
+std::optional<ExtensionLevel> level_of_setting(std::string_view name);
 
 /// Refuses a topic or group setting of Ottla's own while a node would ignore or drop it.
 Status check_extension_setting(const MetadataImage& image, std::string_view name);

@@ -107,6 +107,14 @@ int16_t MetadataImage::feature(std::string_view name) const {
     return found == features.end() ? int16_t{0} : found->second;
 }
 
+std::vector<const ControllerNode*> MetadataImage::voting_controllers() const {
+    std::vector<const ControllerNode*> found;
+    for (const auto& [id, node] : controllers) {
+        if (voters.empty() || std::ranges::count(voters, id) > 0) found.push_back(node.get());
+    }
+    return found;
+}
+
 size_t MetadataImage::partition_count() const {
     size_t count = 0;
     for (const auto& [name, topic] : topics) count += topic->partitions.size();

@@ -159,6 +159,9 @@ struct MetadataImage {
     int64_t next_producer_id = 0;
     /// Of the metadata log itself (control records).
     int16_t kraft_version = 0;
+    /// The ids of the quorum's voters; empty if this node knows none. A static quorum has them from its settings, so
+    /// they are no part of equality.
+    std::vector<BrokerId> voters;
 
     /// Null when absent.
     [[nodiscard]] TopicPtr topic(std::string_view name) const;
@@ -168,6 +171,9 @@ struct MetadataImage {
     /// Registered, not fenced: a broker that clients are told about.
     [[nodiscard]] bool is_alive(BrokerId id) const;
     [[nodiscard]] std::vector<const Broker*> live_brokers() const;
+    /// The registered controllers that can become active. A registration outlasts its controller's place in the
+    /// quorum, and cannot be removed below metadata.version 4.4-IV2.
+    [[nodiscard]] std::vector<const ControllerNode*> voting_controllers() const;
     /// The dynamic values of a resource; empty without any.
     [[nodiscard]] const ConfigValues& config(ResourceType type, std::string_view name) const;
     /// One of them; null when it is not set. Defaults are the settings table's business.

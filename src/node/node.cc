@@ -84,6 +84,7 @@ Task<Status> Node::open_quorum() {
     options.raft.last_writer = directories.last_writer();
     options.raft.known_end = directories.metadata_end();
     options.raft.self = {facts_.id, directories.identity().directory_id};
+    options.raft.listener = broker::peer_listeners(facts_.settings).controller;
     if (facts_.is_controller) options.raft.own_endpoints = LogDirectories::voter_endpoints(facts_);
     // Its other directories have the logs of a cluster, so it must not create a new one.
     if (!directories.former_metadata_directory().is_zero()) options.raft.may_found = false;

@@ -39,6 +39,7 @@ RaftStart start_of(const MetadataLog& log, const RaftOptions& options, Runtime& 
     start.static_voters = options.static_voters;
     start.bootstrap_servers = unnamed(options.bootstrap_servers);
     start.own_endpoints = options.own_endpoints;
+    start.listener = options.listener;
     start.timeouts = options.timeouts;
     start.faults = options.faults;
     if (options.link != nullptr) start.seed = runtime.random();

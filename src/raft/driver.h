@@ -83,6 +83,8 @@ struct RaftOptions {
     std::vector<Endpoint> bootstrap_servers;
     /// Where others reach the controller listeners of this node; empty without the role.
     std::vector<VoterEndpoint> own_endpoints;
+    /// The first of controller.listener.names, on which this node connects to controllers.
+    std::string listener;
     /// process.roles has `controller`. Otherwise this node only reads the log.
     bool may_vote = true;
     /// controller.quorum.auto.join.enable: becomes a voter by itself, once it has caught up.
@@ -131,6 +133,10 @@ public:
     [[nodiscard]] int16_t applied_kraft_version() const {
         return raft_.quorum().kraft_version_before(applied_);
     }
+    [[nodiscard]] const VoterSet& applied_voters() const {
+        const VoterSet* const named = raft_.quorum().voters_before(applied_);
+        return applied_kraft_version() > 0 && named != nullptr ? *named : raft_.voters();
+    }
     /// Takes its place in the log at once.
     Result<Proposed> propose(Buffer batch);
     /// Where the log ends now, for who has to wait for all of it.
@@ -144,8 +150,12 @@ public:
     Task<Status> store_snapshot(SnapshotId id, Buffer content);
     /// What another node asks: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch and FetchSnapshot of the metadata log,
     /// AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter. Refusals are answers, broker_not_available once closed; errors:
-    /// malformed, unsupported_version.
-    Task<Result<Buffer>> answer(protocol::ApiKey key, int16_t version, Buffer body);
+    /// malformed, unsupported_version. A response names the leader's endpoint for `listener`, on which the request
+    /// came; if that is empty, for this node's own.
+    Task<Result<Buffer>> answer(protocol::ApiKey key,
+                                int16_t version,
+                                Buffer body,
+                                std::string listener = "");
     /// Where the controller listener of a voter or of the leader is, as far as anybody said.
     [[nodiscard]] std::optional<Endpoint> endpoint_of(BrokerId id) const;
     /// Returns when this node has applied everything that was committed in the quorum when it was called, as the

@@ -30,6 +30,14 @@ bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;
 }
 
+/// A response has room for one endpoint, to which the caller connects with the protocol of its own listener.
+void name_endpoint(const Raft& raft, const std::string& listener, KnownLeader& leader) {
+    const auto endpoint =
+        leader.id == raft.leader() ? raft.leader_endpoint_on(listener) : std::nullopt;
+    leader.endpoints.clear();
+    if (endpoint) leader.endpoints.push_back(*endpoint);
+}
+
 }  // namespace
 
 Task<> RaftDriver::send(Outgoing asked) {
@@ -148,8 +156,12 @@ Task<Result<Reply>> RaftDriver::exchange(VoterEndpoint to, Request request, Inst
     co_return decode_reply(request, encoded.version, std::move(body));
 }
 
-Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, Buffer body) {
+Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key,
+                                        int16_t version,
+                                        Buffer body,
+                                        std::string listener) {
     const Gate::Pass inside = gate_.enter();
+    if (listener.empty()) listener = raft_.listener();
     // As Kafka says that there is nobody to connect to.
     if (!inside || stopped())
         co_return encode_refusal(key, version, ErrorCode::broker_not_available);
@@ -166,7 +178,8 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
         // An empty controller is about to create a cluster. It joins this one if it hears of it.
         const auto* const vote = std::get_if<VoteRequest>(&*request);
         if (vote != nullptr && vote->log.end == Offset{0}) {
-            const VoteAnswer refusal{{ErrorCode::none, raft_.known_leader()}};
+            VoteAnswer refusal{{ErrorCode::none, raft_.known_leader()}};
+            name_endpoint(raft_, listener, refusal.leader);
             co_return encode_reply(key, version, refusal);
         }
         other_cluster_heard_at_ = ports_.runtime.now();
@@ -184,7 +197,10 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
     auto serving = serve(*std::move(request));
     Result<Reply> reply = co_await std::move(serving);
     if (reply && is_superseded) std::visit([](Answer& one) { one.leader = {}; }, *reply);
-    if (reply) co_return encode_reply(key, version, *reply);
+    if (reply) {
+        std::visit([&](Answer& one) { name_endpoint(raft_, listener, one.leader); }, *reply);
+        co_return encode_reply(key, version, *reply);
+    }
     if (stopped()) co_return encode_refusal(key, version, ErrorCode::broker_not_available);
     co_return std::unexpected(reply.error());
 }
@@ -303,7 +319,9 @@ Task<Result<Voter>> RaftDriver::ask_versions(Voter voter, Instant deadline) {
     protocol::ApiVersionsRequest question;
     question.client_software_name = "ottla";
     question.client_software_version = "1";
-    const Endpoint to{voter.endpoints.front().host, voter.endpoints.front().port};
+    const VoterEndpoint at =
+        endpoint_on(voter.endpoints, raft_.listener()).value_or(voter.endpoints.front());
+    const Endpoint to{at.host, at.port};
     auto asking = options_.link->ask(to, protocol::ApiKey::api_versions, kVersion,
                                      protocol::encode(kVersion, question).flatten(), deadline);
     CO_TRY(Buffer body, co_await std::move(asking));
@@ -329,14 +347,11 @@ Task<Result<Reply>> RaftDriver::change_voters(VoterRequest request) {
     const Instant deadline = now + std::max(request.timeout, options_.timeouts.request);
     const WallTime wall = ports_.runtime.wall_time();
     Result<Offset> end;
-    const auto& own = options_.own_endpoints;
-    const bool shares_listener =
-        own.empty() || std::ranges::count(request.voter.endpoints, own.front().listener,
-                                          &VoterEndpoint::listener) != 0;
+    const std::string& listener = raft_.listener();
+    const bool shares_listener = listener.empty() || endpoint_on(request.voter.endpoints, listener);
     if (request.kind == VoterRequest::Kind::add && !shares_listener) {
-        end = fail(
-            ErrorCode::invalid_request,
-            fmt::format("a voter needs an endpoint for the listener {}", own.front().listener));
+        end = fail(ErrorCode::invalid_request,
+                   fmt::format("a voter needs an endpoint for the listener {}", listener));
     } else if (request.kind == VoterRequest::Kind::add) {
         Result<Voter> voter = request.voter;
         const bool is_newcomer = raft_.voters().find(request.voter.key.id) == nullptr;

@@ -20,6 +20,8 @@ Raft::Raft(RaftStart start)
       static_voters_(std::move(start.static_voters)),
       bootstrap_servers_(std::move(start.bootstrap_servers)),
       own_endpoints_(std::move(start.own_endpoints)),
+      listener_(start.listener.empty() && !own_endpoints_.empty() ? own_endpoints_.front().listener
+                                                                  : std::move(start.listener)),
       timeouts_(start.timeouts),
       handshake_(start.handshake),
       jitter_(start.seed),
@@ -143,11 +145,17 @@ std::optional<VoterEndpoint> Raft::endpoint_of(BrokerId id) const {
     const bool said = id == state_.leader && !leader_endpoints_.empty();
     if (!said && (voter == nullptr || voter->endpoints.empty())) return std::nullopt;
     const std::vector<VoterEndpoint>& all = said ? leader_endpoints_ : voter->endpoints;
-    // The listener that this node speaks on itself, if the other has it.
-    const std::string& ours =
-        own_endpoints_.empty() ? all.front().listener : own_endpoints_.front().listener;
-    const auto same = std::ranges::find(all, ours, &VoterEndpoint::listener);
-    return same == all.end() ? all.front() : *same;
+    return endpoint_on(all, listener_).value_or(all.front());
+}
+
+std::optional<VoterEndpoint> Raft::leader_endpoint_on(const std::string& listener) const {
+    const BrokerId id = leader();
+    if (id == kNoBroker) return std::nullopt;
+    if (is_leader()) return endpoint_on(own_endpoints_, listener);
+    if (listener == listener_) return endpoint_of(id);
+    if (auto told = endpoint_on(leader_endpoints_, listener)) return told;
+    const Voter* const voter = voters().find(id);
+    return voter == nullptr ? std::nullopt : endpoint_on(voter->endpoints, listener);
 }
 
 /// Every change of the epoch, the vote and the leader goes through here.

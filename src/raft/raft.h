@@ -118,6 +118,8 @@ struct RaftStart {
     /// Who may know the leader, when no voter is known.
     std::vector<VoterEndpoint> bootstrap_servers;
     std::vector<VoterEndpoint> own_endpoints;
+    /// On which this node connects to controllers. Empty: the first of `own_endpoints`.
+    std::string listener;
     QuorumTimeouts timeouts;
     HandshakeCost handshake;
     uint64_t seed = 0;
@@ -238,7 +240,11 @@ public:
     [[nodiscard]] KnownLeader known_leader() const;
     /// The last leader, if this node gave it up for its silence and has followed nobody since.
     [[nodiscard]] BrokerId silent_leader() const { return silent_leader_; }
-    /// Of the leader or a voter; nothing if nobody said.
+    /// The leader's endpoint for a node that connects on `listener`, if one is known.
+    [[nodiscard]] std::optional<VoterEndpoint> leader_endpoint_on(
+        const std::string& listener) const;
+    [[nodiscard]] const std::string& listener() const { return listener_; }
+    /// Of the leader or a voter, on this node's listener if it has that; nothing if nobody said.
     [[nodiscard]] std::optional<VoterEndpoint> endpoint_of(BrokerId id) const;
     [[nodiscard]] const QuorumState& quorum_state() const { return state_; }
     [[nodiscard]] const VoterKey& self() const { return self_; }
@@ -357,6 +363,7 @@ private:
     VoterSet static_voters_;
     std::vector<VoterEndpoint> bootstrap_servers_;
     std::vector<VoterEndpoint> own_endpoints_;
+    std::string listener_;
     QuorumTimeouts timeouts_;
     HandshakeCost handshake_;
     Jitter jitter_;

@@ -8,6 +8,19 @@
 
 namespace ottla::raft {
 
+std::optional<VoterEndpoint> endpoint_on(const std::vector<VoterEndpoint>& endpoints,
+                                         const std::string& listener) {
+    const auto found = std::ranges::find(endpoints, listener, &VoterEndpoint::listener);
+    return found == endpoints.end() ? std::nullopt : std::optional(*found);
+}
+
+std::vector<BrokerId> VoterSet::ids() const {
+    std::vector<BrokerId> all;
+    all.reserve(voters.size());
+    for (const Voter& voter : voters) all.push_back(voter.key.id);
+    return all;
+}
+
 const Voter* VoterSet::find(BrokerId id) const {
     const auto found = std::ranges::find(voters, id, [](const Voter& v) { return v.key.id; });
     return found == voters.end() ? nullptr : &*found;

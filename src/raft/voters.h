@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,9 @@ struct VoterEndpoint {
     bool operator==(const VoterEndpoint&) const = default;
 };
 
+std::optional<VoterEndpoint> endpoint_on(const std::vector<VoterEndpoint>& endpoints,
+                                         const std::string& listener);
+
 /// The highest kraft.version there is for us: dynamic voters.
 inline constexpr int16_t kMaxKraftVersion = 1;
 
@@ -53,6 +57,7 @@ struct VoterSet {
     [[nodiscard]] bool is_only(BrokerId id) const {
         return voters.size() == 1 && voters.front().key.id == id;
     }
+    [[nodiscard]] std::vector<BrokerId> ids() const;
     /// Null: none has that id.
     [[nodiscard]] const Voter* find(BrokerId id) const;
     [[nodiscard]] bool has(const VoterKey& key) const {

@@ -10,7 +10,10 @@ namespace ottla::server {
 class ControllerOffice : public peers::QuorumView {
 public:
     /// What other controllers ask the metadata log itself (raft::RaftDriver::answer).
-    virtual Task<Result<Buffer>> answer_quorum(protocol::ApiKey key, int16_t version, Buffer body) = 0;
+    virtual Task<Result<Buffer>> answer_quorum(protocol::ApiKey key,
+                                               int16_t version,
+                                               Buffer body,
+                                               std::string listener) = 0;
     /// A connection has ended on which heartbeats of that incarnation came, made at `connected`.
     virtual void heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) = 0;
 

@@ -164,11 +164,14 @@ public:
     }
 
 private:
-    /// The name under which the voters reach each other.
+    /// The name under which the leader reaches the other voters.
     [[nodiscard]] std::string listener_of(const client::Quorum& quorum) const {
         if (listener) return *listener;
-        const bool is_known = !quorum.nodes.empty() && !quorum.nodes[0].listeners.empty();
-        return is_known ? quorum.nodes[0].listeners[0].name : "CONTROLLER";
+        for (const auto& node : quorum.nodes) {
+            if (node.node_id == quorum.state.leader_id && !node.listeners.empty())
+                return node.listeners[0].name;
+        }
+        return "CONTROLLER";
     }
 };
 

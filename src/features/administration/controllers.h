@@ -24,7 +24,8 @@ Task<Answer> pass_on(Context context, Buffer body) {
         {Request::kApiKey, context.version(), std::move(body), context.asker()});
     const Result<Buffer> answer = co_await std::move(asking);
     if (answer) co_return answer_of(context, Request::kApiKey, *answer);
-    if (answer.error().code == ErrorCode::malformed) co_return Answer::closing(answer.error().detail);
+    if (answer.error().code == ErrorCode::malformed)
+        co_return Answer::closing(answer.error().detail);
     typename Request::Response refusal;
     refusal.error_code = to_wire(answer.error().code);
     co_return Answer{.frame = protocol::response_frame(context.header.correlation_id,
@@ -41,7 +42,8 @@ Task<Answer> pass_to_quorum(Context context, Buffer body) {
         co_return Answer{.frame = protocol::response_frame(context.header.correlation_id,
                                                            context.version(), refusal)};
     }
-    auto asking = context.office->answer_quorum(Request::kApiKey, context.version(), std::move(body));
+    auto asking = context.office->answer_quorum(Request::kApiKey, context.version(),
+                                                std::move(body), context.session.listener);
     const Result<Buffer> answer = co_await std::move(asking);
     if (!answer) co_return Answer::closing(answer.error().detail);
     co_return answer_of(context, Request::kApiKey, *answer);

@@ -146,7 +146,7 @@ Task<health::NodeState> HealthMonitor::node_state() {
     health::NodeState node = co_await readiness();
     node.disks = co_await disks();
     const metadata::MetadataImage& image = services_.metadata.image();
-    node.foreign_controller = metadata::first_without_extensions(image.controllers);
+    node.foreign_controller = metadata::first_controller_below(image, 0);
     if (node.foreign_controller != kNoBroker)
         node.extension_setting = metadata::find_extension_setting(image);
     for (uint32_t index = 0; index < services_.router.count(); ++index)

@@ -132,8 +132,9 @@ Task<Result<Buffer>> QuorumMember::answer_here(controller::ControllerAsk request
 
 Task<Result<Buffer>> QuorumMember::answer_quorum(protocol::ApiKey key,
                                                  int16_t version,
-                                                 Buffer body) {
-    return quorum_->raft_answer(key, version, std::move(body));
+                                                 Buffer body,
+                                                 std::string listener) {
+    return quorum_->raft_answer(key, version, std::move(body), std::move(listener));
 }
 
 void QuorumMember::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) {

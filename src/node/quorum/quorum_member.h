@@ -76,7 +76,10 @@ public:
 
     [[nodiscard]] BrokerId active_controller() const override { return active_controller_; }
     Task<Result<Buffer>> answer_here(controller::ControllerAsk request) override;
-    Task<Result<Buffer>> answer_quorum(protocol::ApiKey key, int16_t version, Buffer body) override;
+    Task<Result<Buffer>> answer_quorum(protocol::ApiKey key,
+                                       int16_t version,
+                                       Buffer body,
+                                       std::string listener) override;
     void heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) override;
 
 private:

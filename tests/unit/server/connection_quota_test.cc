@@ -198,8 +198,8 @@ TEST(Descriptors, ALimitOf4096ServesThreeThousandClientsAndIsNeverExceeded) {
     for (const uint32_t shards : {1U, 2U, 4U}) {
         const broker::Descriptors shares = broker::share_descriptors(settings, shards);
         EXPECT_GT(shares.connections, 3100) << "100 of them are kept for peers";
-        const auto files = static_cast<int64_t>(shares.files + shares.mapped_files +
-                                                shares.provisional * shards);
+        const auto files =
+            static_cast<int64_t>(shares.files + shares.mapped_files + shares.provisional * shards);
         EXPECT_LT(shares.connections + shares.controller_connections + files, 4096 - 50 * shards);
     }
 }
@@ -211,7 +211,7 @@ public:
     Task<Result<Buffer>> answer_here(controller::ControllerAsk) override {
         co_return fail(ErrorCode::not_controller, "there is none");
     }
-    Task<Result<Buffer>> answer_quorum(protocol::ApiKey, int16_t, Buffer) override {
+    Task<Result<Buffer>> answer_quorum(protocol::ApiKey, int16_t, Buffer, std::string) override {
         co_return fail(ErrorCode::not_controller, "there is none");
     }
     void heartbeats_lost(BrokerId, BrokerEpoch, Instant) override {}
@@ -248,7 +248,7 @@ protected:
         auto read = stream.read();
         auto timed = with_deadline(ports().runtime, read, in(5s));
         const Result<Buffer> bytes = co_await timed;
-        co_return sent && bytes;
+        co_return sent&& bytes;
     }
 
     EmptyOffice office_;
