@@ -99,7 +99,7 @@ Result<std::vector<ListenerConfig>> controller_endpoints(const Settings& setting
     }
     // As in Kafka, the first is the one on which this node connects to others.
     const auto names = settings.list(setting::kControllerListenerNames);
-    std::ranges::stable_sort(endpoints, {}, [&names](const ListenerConfig& one) {
+    std::ranges::sort(endpoints, {}, [&names](const ListenerConfig& one) {
         return std::ranges::find(names, one.name);
     });
     return endpoints;

@@ -24,6 +24,8 @@ public:
     /// The same, and now and then it tries each permission. On the first shard.
     virtual Task<Status> probe() = 0;
     [[nodiscard]] virtual remote::KeptSegments kept_segments(const PartitionKey& key) const = 0;
+    /// This broker has yet to find out that the store is this cluster's. On the first shard.
+    [[nodiscard]] virtual bool awaits_acceptance() const = 0;
     /// What is wrong with the backup, a sentence each.
     [[nodiscard]] virtual std::vector<std::string> problems() const = 0;
 

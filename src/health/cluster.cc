@@ -235,6 +235,11 @@ Assessment assess(const ClusterState& state) {
     std::vector<Check> without_store;
     for (const auto* view : state.survey.views()) {
         for (const Condition& condition : view->ottla_conditions) {
+            if (condition.kind == kProtectionWarning) {
+                if (std::ranges::count(result.conditions, condition.text, &Condition::text) == 0)
+                    result.conditions.push_back(condition);
+                continue;
+            }
             const std::string text =
                 fmt::format("node {}: {}", view->ottla_node_id, condition.text);
             if (condition.kind != kBackupCheck) {

@@ -159,13 +159,7 @@ std::vector<Condition> NodeState::conditions() const {
     };
     warn_if(corrupt_files, "corrupt files found since its start",
             "follow its log lines that start with `repair:`, and check the disk");
-    if (!extension_setting.empty()) {
-        found.push_back(
-            make_condition("process", Verdict::good,
-                           fmt::format("controller {} does not know {}, and may drop it",
-                                       foreign_controller.value(), extension_setting),
-                           "upgrade that controller, or unset that setting"));
-    }
+    found.insert(found.end(), inactive_protections.begin(), inactive_protections.end());
     if (unexplained_logs.count > 0) {
         found.push_back(make_condition(
             "storage", Verdict::good,

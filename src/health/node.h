@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "health/partitions.h"
@@ -28,6 +29,8 @@ enum class Verdict : int8_t {
 /// A fault of one node. With the severity `good` it is a warning, and fails no check.
 using Condition = protocol::DescribeClusterResponse::OttlaCondition;
 Verdict severity_of(const Condition& condition);
+/// The kind of a warning that a protection is configured but not in force. Nodes that agree give the same text.
+inline constexpr std::string_view kProtectionWarning = "protection";
 
 struct Disk {
     std::string directory;
@@ -78,9 +81,8 @@ struct NodeState {
     std::string listener_failure;
 
     // Readiness does not depend on the rest.
-    /// A controller that does not know Ottla's own settings, and one of them that is set.
-    BrokerId foreign_controller = kNoBroker;
-    std::string extension_setting;
+    /// Warnings of the kind kProtectionWarning.
+    std::vector<Condition> inactive_protections;
     /// Nodes in controller.quorum.voters that the quorum does not have.
     Tally ignored_voters;
     /// Quorum requests come from another cluster with the same id.

@@ -49,11 +49,16 @@ BrokerId first_controller_below(const MetadataImage& image, int16_t level) {
     return kNoBroker;
 }
 
-BrokerId first_node_below(const MetadataImage& image, int16_t level) {
+BrokerId first_broker_below(const MetadataImage& image, int16_t level) {
     for (const auto& [id, broker] : image.brokers) {
         if (is_below(broker->features, level)) return id;
     }
-    return first_controller_below(image, level);
+    return kNoBroker;
+}
+
+BrokerId first_node_below(const MetadataImage& image, int16_t level) {
+    const BrokerId broker = first_broker_below(image, level);
+    return broker != kNoBroker ? broker : first_controller_below(image, level);
 }
 
 std::optional<ExtensionLevel> level_of_setting(std::string_view name) {

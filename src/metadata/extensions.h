@@ -30,18 +30,10 @@ Status check_not_registry_topic(const MetadataImage& image,
                                 std::string_view topic,
                                 std::string_view change);
 
-/// The first of the registered brokers without that feature, or kNoBroker.
-template <class Nodes>
-BrokerId first_without_extensions(const Nodes& nodes) {
-    for (const auto& [id, node] : nodes) {
-        if (!node->features.contains(kOttlaVersion)) return id;
-    }
-    return kNoBroker;
-}
-
 /// The first registered broker or voting controller whose ottla.version is below `level`, or kNoBroker.
 BrokerId first_node_below(const MetadataImage& image, int16_t level);
-/// The same among the voting controllers.
+/// The same among the brokers, and among the voting controllers. Level 0 finds the nodes without that feature.
+BrokerId first_broker_below(const MetadataImage& image, int16_t level);
 BrokerId first_controller_below(const MetadataImage& image, int16_t level);
 /// The first level of ottla.version that knows this topic or group setting, and its release. Nothing for Kafka's.
 struct ExtensionLevel {

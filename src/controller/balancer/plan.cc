@@ -183,8 +183,7 @@ private:
     }
 
     bool is_paused() {
-        if (const BrokerId old = metadata::first_without_extensions(image_.brokers);
-            old != kNoBroker) {
+        if (const BrokerId old = metadata::first_broker_below(image_, 0); old != kNoBroker) {
             // After a restore, the registration of a broker that has not started says nothing of its version.
             const char* const runs =
                 image_.broker(old)->fenced ? "is not running, and may be" : "runs";

@@ -110,6 +110,10 @@ public:
         CO_TRY_STATUS(co_await check_writer());
         co_return co_await ownership_->probe(intervals().probe);
     }
+    [[nodiscard]] bool awaits_acceptance() const override {
+        return ownership_ && !ownership_->is_identified() &&
+               !remote::is_rehearsal(services_.metadata.image());
+    }
     [[nodiscard]] std::vector<std::string> problems() const override {
         std::vector<std::string> found = status_.problems();
         if (const auto problem = clones_ ? clones_->problem() : std::nullopt)

@@ -33,6 +33,8 @@ public:
     Task<Result<uint32_t>> check();
     /// Also writes, reads and deletes an object, unless that has succeeded within `interval`.
     Task<Status> probe(Duration interval);
+    /// The store has passed the checks that the object `ottla-store` overrides.
+    [[nodiscard]] bool is_identified() const { return is_identified_; }
 
 private:
     Task<Result<uint32_t>> read_or_claim();

@@ -11,8 +11,8 @@
 #include "base/settings/topic.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "features/observability/protections.h"
 #include "health/mirrors.h"
-#include "metadata/extensions.h"
 #include "metadata/slow_disks.h"
 #include "ottla/metrics.h"
 #include "ottla/workers.h"
@@ -26,6 +26,7 @@ namespace {
 
 constexpr Duration kViewTimeout = std::chrono::seconds(2);
 constexpr size_t kMaxTopicsFreedInPlace = 256;
+constexpr size_t kMaxConfigsReadInPlace = 1000;
 constexpr std::string_view kCorruptionCounters[] = {
     "ottla_storage_damaged_batches_total", "ottla_storage_damaged_indexes_total",
     "ottla_storage_damaged_states_total", "ottla_storage_unreadable_files_total"};
@@ -145,10 +146,15 @@ Task<std::vector<health::Disk>> HealthMonitor::disks() {
 Task<health::NodeState> HealthMonitor::node_state() {
     health::NodeState node = co_await readiness();
     node.disks = co_await disks();
-    const metadata::MetadataImage& image = services_.metadata.image();
-    node.foreign_controller = metadata::first_controller_below(image, 0);
-    if (node.foreign_controller != kNoBroker)
-        node.extension_setting = metadata::find_extension_setting(image);
+    if (node.is_broker && node.phase == health::Phase::serving) {
+        const metadata::ImagePtr image = services_.metadata.image_pointer();
+        auto find = [&, settings = services_.metadata.settings()] {
+            return inactive_protections(*image, settings, services_.node.id,
+                                        !services_.node.object_stores.empty());
+        };
+        node.inactive_protections = co_await run_on_worker(
+            services_.ports.runtime, find, image->configs.size() > kMaxConfigsReadInPlace);
+    }
     for (uint32_t index = 0; index < services_.router.count(); ++index)
         add_storage_faults(shards_.instance_on(ShardIndex{index}).metrics(), node);
     const bool has_queues = node.is_broker && node.phase == health::Phase::serving;

@@ -176,6 +176,8 @@ private:
     }
     [[nodiscard]] std::vector<std::string> problems() const override {
         std::vector<std::string> found = status_.problems();
+        if (found.empty() && context_.guard->awaits_acceptance())
+            found.emplace_back("has not accepted the remote store yet, which takes a few seconds");
         std::ranges::move(context_.guard->problems(), std::back_inserter(found));
         return found;
     }
