@@ -14,9 +14,11 @@ import traceback
 
 import default_clients as clients
 import load
+from changing_cluster import ChangingCluster
 from disturbances import ACTIONS, TOPIC, Disturbances
 from limited_cluster import PRODUCER_SECONDS, TOMBSTONE_SECONDS, LimitedCluster, metric, wait_for
 from node_watch import NodeWatch
+from procedures_mode import ProceduresRun
 from replica_check import COORDINATED, check_replicas
 
 QUICKLY_TIERED = {"remote.storage.enable": "true", "segment.ms": 5000, "local.retention.ms": 3000}
@@ -147,7 +149,7 @@ class Run:
 
 def keep_logs(cluster, folder):
     folder.mkdir(parents=True, exist_ok=True)
-    for node in cluster.nodes:
+    for node in [*cluster.nodes, *getattr(cluster, "former_nodes", [])]:
         lines = [line for line in node.lines if "created topic" not in line]
         (folder / f"node-{node.number}.log").write_text("".join(lines))
     say(f"the nodes' logs are in {folder}")
@@ -160,11 +162,13 @@ def main():
     parser.add_argument("--seed", type=int, default=load.SEED)
     parser.add_argument("--logs", type=pathlib.Path, help="keep the nodes' logs here, even if the run passes")
     parser.add_argument("--sanitized", action="store_true", help="more memory and longer timeouts, for a sanitizer")
+    parser.add_argument("--procedures", action="store_true", help="type the planned procedures instead of the mix")
     options = parser.parse_args()
     say(f"seed {options.seed}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    with LimitedCluster(options.sanitized) as cluster:
-        run, has_passed = Run(cluster, options), False
+    with ChangingCluster() if options.procedures else LimitedCluster(options.sanitized) as cluster:
+        run = ProceduresRun(cluster, options.seed, say) if options.procedures else Run(cluster, options)
+        has_passed = False
         try:
             run.run()
             has_passed = True

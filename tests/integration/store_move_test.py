@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Follows "Move a store" of docs/REMOTE_STORES.md as a script does, without a pause."""
+
+import pathlib
+import shutil
+import tempfile
+import unittest
+
+from harness import cli
+from tiered import consume, create, produce, three_nodes, wait_until_remote
+
+LINES = [f"{number:01000}" for number in range(2500)]
+
+
+class StoreMove(unittest.TestCase):
+    def wait_for_health(self, cluster):
+        for _ in range(2000):
+            if cli(cluster, "cluster", "health", check=False).returncode == 0:
+                return
+        self.fail(cli(cluster, "cluster", "health", check=False).stdout)
+
+    def test_health_is_good_only_when_every_broker_has_accepted_the_store(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        stores = [folder / f"store-{number}" for number in range(3)]
+        stores[0].mkdir()
+        cluster = self.enterContext(three_nodes(f"ottla.remote.storage={stores[0]}"))
+        create(cluster, "events")
+        self.wait_for_health(cluster)
+        for old, new in zip(stores, stores[1:], strict=False):
+            produce(cluster, "events", LINES)
+            wait_until_remote(cluster, "events")
+            for node in cluster.nodes:
+                node.stop()
+                node.overrides.append(f"ottla.remote.storage={new}")
+            shutil.copytree(old, new)
+            (new / "ottla-store").touch()
+            cluster.__enter__()
+            self.wait_for_health(cluster)
+            (new / "ottla-store").unlink()
+            accepted = [new.name in path.read_text() for path in (new / ".ottla").glob("location-*")]
+            self.assertEqual(accepted, [True] * 3)
+        self.assertTrue(consume(cluster, "events") == LINES * 2)
+
+
+if __name__ == "__main__":
+    unittest.main()

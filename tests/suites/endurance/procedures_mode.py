@@ -1,0 +1,155 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Types the planned procedures in an order from the seed, under load, until no first node or disk is left. Then it checks
+all records, undeletes the trash, and restores the cluster from its store."""
+
+import concurrent.futures
+import json
+import random
+import shutil
+import threading
+import time
+
+import default_clients as clients
+from cluster_contents import COMPACTED, TIERED, Contents
+from harness import OTTLA, run
+from limited_cluster import wait_for
+from planned_procedures import FIRST_NODES, Procedures, plan
+from replica_check import check_acknowledged, read_all, table_of
+
+PLAIN = "plain"
+
+
+class ProceduresRun:
+    def __init__(self, cluster, seed, say):
+        self.cluster, self.chance, self.say = cluster, random.Random(seed), say
+        self.contents, self.procedures = Contents(cluster), Procedures(cluster, self.own_chance(), say)
+        self.pool, self.loops = concurrent.futures.ThreadPoolExecutor(4), []
+        self.writing_ends, self.ends = threading.Event(), threading.Event()
+        self.writer = self.transactor = self.reader = None
+
+    def own_chance(self):
+        return random.Random(self.chance.getrandbits(64))
+
+    def repeat(self, step, until):
+        def loop():
+            while not until.wait(0.3):
+                step()
+
+        self.loops.append(self.pool.submit(loop))
+        return self.loops[-1]
+
+    def check_loops(self):
+        for loop in self.loops:
+            if loop.done():
+                loop.result()
+
+    def set_up(self):
+        cluster = self.cluster
+        for _ in range(FIRST_NODES):
+            cluster.new_node()
+        cluster.start_all()
+        cluster.wait_until_healthy()
+        cluster.run(f"topic create {PLAIN} --partitions 3")
+        cluster.run(f"topic create {clients.LEDGER} --partitions {clients.LEDGER_PARTITIONS} {TIERED}")
+        cluster.run(f"topic create {clients.COMPACTED} --partitions 3 {COMPACTED}")
+        expiring = "--config retention.ms=10000 --config segment.ms=5000 --config ottla.backup.enable=false"
+        cluster.run(f"topic create {clients.EXPIRING} --partitions {clients.EXPIRING_PARTITIONS} {expiring}")
+        self.contents.set_up()
+        self.contents.add()
+        self.contents.add()
+
+    def maintain(self):
+        self.writer = clients.Writer(self.cluster, self.own_chance(), [PLAIN])
+        self.transactor = clients.Transactor(self.cluster, self.own_chance())
+        self.reader = clients.GroupReader(self.cluster, "consumer")
+        writing = [self.repeat(one.step, self.writing_ends) for one in (self.writer, self.transactor)]
+        reading = self.repeat(self.reader.step, self.ends)
+        for name, *arguments in plan(self.own_chance()):
+            began = time.monotonic()
+            self.say(" ".join([name, *map(str, arguments)]))
+            getattr(self.procedures, name)(*arguments)
+            self.cluster.wait_until_healthy()
+            assert self.cluster.voters() == [node.number for node in self.cluster.nodes], self.cluster.voters()
+            self.contents.add()
+            self.check_loops()
+            self.say(f"  done in {time.monotonic() - began:.0f} s")
+        assert all(node.number > FIRST_NODES for node in self.cluster.nodes)
+        self.writing_ends.set()
+        for loop in writing:
+            loop.result()
+        acknowledged = self.writer.acknowledged.items()
+        ledger = {value for (topic, _), values in acknowledged if topic == clients.LEDGER for value in values}
+        wait_for(lambda: reading.done() or self.reader.seen == ledger, "the group has read the ledger")
+        self.ends.set()
+        reading.result()
+        self.reader.consumer.close()
+
+    def check_records(self, when):
+        found = read_all(self.cluster, [PLAIN, clients.LEDGER, clients.COMPACTED])
+        for place, values in self.writer.acknowledged.items():
+            check_acknowledged(f"{when}: {place}", found[place], values)
+        table = {key: value for key, (_, value) in table_of(found, clients.COMPACTED).items()}
+        assert table == self.transactor.table, f"{when}: {clients.COMPACTED} has other keys or values"
+
+    def check_with_each_node_stopped(self):
+        for node in self.cluster.nodes:
+            node.stop()
+            self.check_records(f"without node {node.number}")
+            node.start()
+            self.cluster.wait_until_healthy()
+
+    def positions(self):
+        rows = self.cluster.rows(f"group describe {self.reader.group}")
+        return {row["partition"]: row["offset"] for row in rows}
+
+    def wait_for_backup(self):
+        """Until a restore point has a marker that is written after everything else."""
+        file = self.cluster.nodes[0].write_file()
+        for end in (1, 2):
+
+            def has_marker(end=end):
+                done = run(OTTLA, "restore", file, "--dry-run", "--rehearse", "--output", "json", check=False)
+                rows = [row for row in json.loads(done.stdout or "[]") if row["topic"] == "marker"]
+                return rows and all(row["end_offset"] == end for row in rows)
+
+            # Each broker leads a partition, and the second round has begun after all of the first.
+            self.cluster.run("topic create marker --partitions 3 --if-not-exists")
+            for partition in range(3):
+                self.cluster.run(f"produce marker --partition {partition}", stdin=b"marker\n")
+            wait_for(has_marker, "the backup has every record")
+
+    def restore(self):
+        cluster = self.cluster
+        self.wait_for_backup()
+        for node in cluster.nodes:
+            node.kill()
+        for disk in (disk for node in cluster.nodes for disk in node.log_dirs):
+            shutil.rmtree(disk)
+        first, *others = cluster.nodes
+        for node in cluster.nodes:
+            run(OTTLA, "restore", node.write_file(), *(["--standalone"] if node is first else []))
+        cluster.start_all()
+        for node in others:
+            self.procedures.add_voter(node)
+        cluster.wait_until_healthy()
+
+    def run(self):
+        self.set_up()
+        self.maintain()
+        self.check_with_each_node_stopped()
+        self.say(f"{self.writer.count} records and {self.transactor.count} transactions are whole")
+        self.contents.undelete()
+        self.contents.check()
+        self.say(f"{len(self.contents.deleted) - 1} topics are undeleted")
+        positions = self.positions()
+        self.restore()
+        self.check_records("after the restore")
+        self.contents.check()
+        self.contents.take_jobs()
+        assert self.positions() == positions, f"the group is at {self.positions()}, and was at {positions}"
+        self.say("the restored cluster has everything")
+
+    def finish(self):
+        self.writing_ends.set()
+        self.ends.set()
+        self.pool.shutdown()
