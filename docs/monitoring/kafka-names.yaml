@@ -1,8 +1,10 @@
 # Recording rules that give Ottla's metrics the names which the Prometheus JMX exporter gives Kafka's. They read only
 # Ottla's series, so they add nothing for the Kafka nodes of a mixed cluster. docs/ALERTS.md lists the differences.
 # The exporter's configurations spell some names in two ways. Delete the one of the last two groups that you do not use.
+# Dashboards use irate(...[1m]), which needs two samples a minute. Keep `interval` at or above your scrape interval.
 groups:
   - name: kafka-names
+    interval: 30s
     rules:
       # As in Kafka, only a controller has the controller's series, and only a broker has the broker's.
       - record: kafka_controller_kafkacontroller_activecontrollercount
@@ -182,6 +184,7 @@ groups:
         expr: sum without (stage) (ottla:request_stage_ms:quantile{stage="sending"})
 
   - name: kafka-names-ending-in-total
+    interval: 30s
     rules:
       - record: kafka_server_brokertopicmetrics_bytesin_total
         expr: ottla_topic_bytes_in_total or ottla_bytes_in_total
@@ -259,6 +262,7 @@ groups:
         expr: sum without (api, side) (ottla_request_duration_seconds_count{side="controllers"})
 
   - name: kafka-names-ending-in-persec
+    interval: 30s
     rules:
       - record: kafka_server_brokertopicmetrics_bytesinpersec
         expr: ottla_topic_bytes_in_total or ottla_bytes_in_total

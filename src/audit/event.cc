@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/json_writer.h"
+#include "base/sensitive_settings.h"
 #include "protocol/api_table.h"
 
 namespace ottla::audit {
@@ -78,9 +79,27 @@ std::string describe(const ConsoleChange& change) {
     add(members, "principal", change.actor.principal);
     add(members, "host", change.actor.host);
     add(members, "api", change.api);
-    add(members, "request", change.request);
-    add(members, "reason", change.error);
+    add(members, "request", without_url_logins(change.request));
+    add(members, "reason", without_url_logins(change.error));
     return members.take();
+}
+
+std::string describe(const AutomaticChange& change) {
+    JsonWriter members;
+    add(members, "event", "automatic");
+    add(members, "result", change.is_committed ? "done" : "unknown");
+    add(members, "cause", change.cause);
+    add(members, "request", change.changes);
+    return members.take();
+}
+
+void append_item(std::vector<std::string>& lines, std::string_view item) {
+    constexpr std::string_view kSeparator = "; ";
+    if (lines.empty() || lines.back().size() + kSeparator.size() + item.size() > kMaxValueBytes) {
+        lines.emplace_back(item);
+    } else {
+        lines.back().append(kSeparator).append(item);
+    }
 }
 
 std::string with_time(WallTime time, std::string_view members) {

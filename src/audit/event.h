@@ -7,6 +7,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "ottla/types.h"
 #include "protocol/api_key.h"
@@ -51,10 +52,22 @@ struct ConsoleChange {
     std::string_view event = "console";
 };
 
+/// Changes that Ottla has made by itself to ACLs, users or settings.
+struct AutomaticChange {
+    std::string_view cause;
+    /// It names them, without passwords and values, in at most kMaxValueBytes.
+    std::string_view changes;
+    /// If it is false, the controller has lost its leadership first, and the next one may still commit them.
+    bool is_committed = true;
+};
+
 /// `authorizer` tells which rule decided; null: the node has none.
 std::string describe(const Decision& decision, const security::Authorizer* authorizer);
 std::string describe(const Login& login);
 std::string describe(const ConsoleChange& change);
+std::string describe(const AutomaticChange& change);
+/// Adds an item to the last of the lines, or begins a new line if that one would get too long.
+void append_item(std::vector<std::string>& lines, std::string_view item);
 /// Puts the time in front of an event's other members.
 std::string with_time(WallTime time, std::string_view members);
 

@@ -90,6 +90,10 @@ void Queue::record(ConsoleChange change, WallTime now) {
     }
 }
 
+void Queue::record(const AutomaticChange& change, WallTime now) {
+    if (admit(limits_.bytes)) push(describe(change), now);
+}
+
 bool Queue::admit(size_t limit) {
     if (event_bytes_ < limit) return true;
     ++unreported_drops_;

@@ -35,6 +35,8 @@ public:
     void record(const Login& login, WallTime now);
     /// It is never sampled, and a long request continues on further lines.
     void record(ConsoleChange change, WallTime now);
+    /// It counts as an administrative change.
+    void record(const AutomaticChange& change, WallTime now);
 
     /// Turns the repetitions counted so far into events.
     void end_window(WallTime now);

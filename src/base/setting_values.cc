@@ -65,4 +65,11 @@ std::string canonical_word(std::string_view setting, std::string_view word) {
     return std::string(word);
 }
 
+std::string stored_value(const Setting* setting, std::string given) {
+    if (setting == nullptr || !setting->name.starts_with("ottla.")) return given;
+    const bool is_word = setting->type == SettingType::boolean ||
+                         (setting->type == SettingType::string && !setting->bounds.empty());
+    return is_word ? plain_value(*setting, given) : given;
+}
+
 }  // namespace ottla

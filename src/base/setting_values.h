@@ -19,4 +19,9 @@ std::string canonical_list(std::string_view text);
 /// and by its short name where Kafka also takes the name of a class.
 std::string canonical_word(std::string_view setting, std::string_view word);
 
+struct Setting;
+/// The value to keep in the metadata. A word of one of Ottla's own settings gets its documented spelling, which
+/// older versions require. Everything else is kept as it was given, as in Kafka. `setting` may be null.
+std::string stored_value(const Setting* setting, std::string given);
+
 }  // namespace ottla

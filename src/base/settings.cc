@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "ottla/settings.h"
+#include "base/record_position.h"
+#include "base/settings/groups.h"
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 
@@ -72,6 +74,15 @@ bool fits_any(std::string_view bounds, std::string_view value) {
         if (bar == std::string_view::npos) return false;
         bounds.remove_prefix(bar + 1);
     }
+}
+
+/// The words of Ottla's own settings are written in lower case, and accepted in any.
+std::string documented_spelling(const Setting& setting, std::string_view text) {
+    if (setting.name.starts_with("ottla.") && !setting.bounds.empty()) {
+        std::string lower = ascii_lower(text);
+        if (fits_any(setting.bounds, lower)) return lower;
+    }
+    return std::string(text);
 }
 
 /// "1.." is "at least 1", and "a|b" is "a or b".
@@ -173,7 +184,7 @@ std::string plain_value(const Setting& setting, std::string_view value) {
             // Listeners are known by their names in upper case.
             if (setting.name == "controller.listener.names") return canonical_list(ascii_upper(text));
             return canonical_list(text);
-        default: return std::string(text);
+        default: return documented_spelling(setting, text);
     }
 }
 
@@ -182,6 +193,15 @@ Status check_value(const Setting& setting, std::string_view given) {
     if (setting.name == kAddressLimits) {
         TRY_STATUS(address_limits(value));
         return {};
+    }
+    if (setting.name == setting::kOttlaCoordinatorSkipRecords.name) {
+        for (const std::string& item : split_list(value)) {
+            if (parse_record_position(item)) continue;
+            return fail(ErrorCode::invalid_config,
+                        fmt::format("{}={}: must look like __consumer_offsets-7:1234, with the "
+                                    "partition and offset that `ottla cluster health` names",
+                                    setting.name, item));
+        }
     }
     if (!has_type(setting.type, value)) {
         return fail(ErrorCode::invalid_config, fmt::format("{}={}: must be {}", setting.name, value,

@@ -2,6 +2,7 @@
 #include "client/coordinator_leaders.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -110,6 +111,18 @@ Task<Status> CoordinatorLeaders::between_confirmations(Connection& connection,
     const std::vector<Status> results = co_await when_all(client_.runtime(), std::move(calls));
     for (const Status& result : results) CO_TRY_STATUS(result);
     co_return Status();
+}
+
+Status CoordinatorLeaders::check_none_failed(const std::set<int32_t>& failed) const {
+    if (failed.empty()) return {};
+    std::vector<std::string> names;
+    names.reserve(failed.size());
+    for (const int32_t index : failed) names.push_back(fmt::format("{}-{}", topic_.name, index));
+    return fail(ErrorCode::coordinator_not_available,
+                fmt::format("the list of {} is incomplete, because the coordinator of {} cannot "
+                            "load; see `ottla cluster health`",
+                            what_ == Coordinated::group ? "groups" : "transactions",
+                            fmt::join(names, ", ")));
 }
 
 Status CoordinatorLeaders::list_status(BrokerId id, ErrorCode code) const {

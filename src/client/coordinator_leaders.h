@@ -10,6 +10,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,11 +26,22 @@ public:
     CoordinatorLeaders(Client& client, Coordinated what, Instant deadline);
 
     /// Sends ListGroups or ListTransactions to every broker. A former leader may still list its
-    /// entries, so the caller removes duplicates.
+    /// entries, so the caller removes duplicates. A coordinator that cannot load fails the list, unless
+    /// the caller takes that error in `completeness`.
     template <class Request>
-    Task<Result<Responses<Request>>> list_all(Request request) {
+    Task<Result<Responses<Request>>> list_all(Request request, Status* completeness) {
         auto attempt = [&] { return list_once(request); };
-        co_return co_await retry_while_moving(client_, deadline_, attempt);
+        CO_TRY(auto responses, co_await retry_while_moving(client_, deadline_, attempt));
+        std::set<int32_t> failed;
+        for (const auto& [id, response] : responses)
+            failed.insert(response.ottla_failed_partitions.begin(),
+                          response.ottla_failed_partitions.end());
+        if (completeness == nullptr) {
+            CO_TRY_STATUS(check_none_failed(failed));
+        } else {
+            *completeness = check_none_failed(failed);
+        }
+        co_return responses;
     }
 
 private:
@@ -59,6 +71,7 @@ private:
     /// `list` has not started, and sends its request on `connection` before it first waits.
     Task<Status> between_confirmations(Connection& connection, BrokerId id, Task<Status> list);
     [[nodiscard]] Status list_status(BrokerId id, ErrorCode code) const;
+    [[nodiscard]] Status check_none_failed(const std::set<int32_t>& failed) const;
 
     Client& client_;
     Coordinated what_;

@@ -100,9 +100,10 @@ bool ListedGroup::is_of_consumers() const {
     return reads && type != "share" && type != "streams";
 }
 
-Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
+Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline, Status* completeness) {
     CoordinatorLeaders leaders(client_, Coordinated::group, deadline);
-    CO_TRY(const auto responses, co_await leaders.list_all(protocol::ListGroupsRequest{}));
+    CO_TRY(const auto responses,
+           co_await leaders.list_all(protocol::ListGroupsRequest{}, completeness));
     std::vector<ListedGroup> groups;
     for (const auto& [broker, response] : responses) {
         for (const auto& group : response.groups) {

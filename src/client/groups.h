@@ -78,8 +78,8 @@ class Groups {
 public:
     explicit Groups(Client& client) : client_(client) {}
 
-    /// All groups of all brokers, by name.
-    Task<Result<std::vector<ListedGroup>>> list(Instant deadline);
+    /// All groups of all brokers, by name. For `completeness`, see CoordinatorLeaders::list_all.
+    Task<Result<std::vector<ListedGroup>>> list(Instant deadline, Status* completeness = nullptr);
     /// group_id_not_found when there is none.
     Task<Result<DescribedGroup>> describe(std::string group, Instant deadline);
     /// What the group has committed; empty for a group that is not there. `epochs` gets the leader epochs that

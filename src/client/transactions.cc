@@ -132,16 +132,17 @@ Task<Status> check_coordinators_online(Client& client, Instant deadline) {
 }  // namespace
 
 Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int64_t> producer_ids,
-                                                                Instant deadline) {
+                                                                Instant deadline,
+                                                                Status* completeness) {
     protocol::ListTransactionsRequest request;
     request.producer_id_filters = std::move(producer_ids);
-    return list_matching(std::move(request), deadline);
+    return list_matching(std::move(request), deadline, completeness);
 }
 
 Task<Result<std::vector<ListedTransaction>>> Transactions::list_matching(
-    protocol::ListTransactionsRequest request, Instant deadline) {
+    protocol::ListTransactionsRequest request, Instant deadline, Status* completeness) {
     CoordinatorLeaders leaders(client_, Coordinated::transaction, deadline);
-    CO_TRY(const auto responses, co_await leaders.list_all(std::move(request)));
+    CO_TRY(const auto responses, co_await leaders.list_all(std::move(request), completeness));
     std::vector<ListedTransaction> listed;
     for (const auto& [broker, response] : responses) {
         for (const auto& one : response.transaction_states) {
@@ -173,13 +174,17 @@ Task<Result<bool>> Transactions::is_tracked(std::string id,
 }
 
 Task<Result<std::vector<OpenTransaction>>> Transactions::hanging_in(
-    std::vector<TopicPartition> partitions, Instant deadline) {
+    std::vector<TopicPartition> partitions, Instant deadline, Status* completeness) {
     CO_TRY(auto open, co_await open_in(partitions, deadline));
-    if (open.empty()) co_return open;
+    if (open.empty()) {
+        const std::vector no_producer(1, kNoProducer.value());
+        if (completeness != nullptr) (void)co_await list(no_producer, deadline, completeness);
+        co_return open;
+    }
     std::set<int64_t> producers;
     for (const OpenTransaction& one : open) producers.insert(one.producer.producer_id);
     CO_TRY(const auto listed,
-           co_await list(std::vector(producers.begin(), producers.end()), deadline));
+           co_await list(std::vector(producers.begin(), producers.end()), deadline, completeness));
     std::multimap<int64_t, std::string> ids;
     for (const ListedTransaction& one : listed) ids.emplace(one.producer_id, one.id);
     if (!std::ranges::all_of(producers, [&ids](int64_t one) { return ids.contains(one); })) {
@@ -189,6 +194,7 @@ Task<Result<std::vector<OpenTransaction>>> Transactions::hanging_in(
     for (const OpenTransaction& one : open) {
         bool is_owned = false;
         auto [at, end] = ids.equal_range(one.producer.producer_id);
+        if (at == end && completeness != nullptr && !*completeness) continue;
         for (; at != end && !is_owned; ++at) {
             CO_TRY(is_owned, co_await is_tracked(at->second, one.partition, deadline));
         }

@@ -33,19 +33,25 @@ class Transactions {
 public:
     explicit Transactions(Client& client) : client_(client) {}
 
-    /// Of all brokers, sorted by id; only those of `producer_ids` if there are any.
+    /// Of all brokers, sorted by id; only those of `producer_ids` if there are any. For `completeness`, see
+    /// CoordinatorLeaders::list_all.
     Task<Result<std::vector<ListedTransaction>>> list(std::vector<int64_t> producer_ids,
-                                                      Instant deadline);
+                                                      Instant deadline,
+                                                      Status* completeness = nullptr);
     Task<Result<std::vector<ListedTransaction>>> list_matching(
-        protocol::ListTransactionsRequest request, Instant deadline);
+        protocol::ListTransactionsRequest request,
+        Instant deadline,
+        Status* completeness = nullptr);
     Task<Result<DescribedTransaction>> describe(std::string id, Instant deadline);
     Task<Result<std::vector<OpenTransaction>>> open_in(std::vector<TopicPartition> partitions,
                                                        Instant deadline);
     /// Whether the coordinator of that transactional id will end a transaction in the partition.
     Task<Result<bool>> is_tracked(std::string id, TopicPartition partition, Instant deadline);
-    /// Those open in the partitions that no coordinator will end.
+    /// Those open in the partitions that no coordinator will end. While a coordinator cannot load, those that no
+    /// other one knows are left out, since they may be its own.
     Task<Result<std::vector<OpenTransaction>>> hanging_in(std::vector<TopicPartition> partitions,
-                                                          Instant deadline);
+                                                          Instant deadline,
+                                                          Status* completeness = nullptr);
 
     /// Has the coordinator fence the producer, which aborts its transaction in all partitions.
     Task<Status> fence(DescribedTransaction transaction, Instant deadline);

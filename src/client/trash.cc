@@ -201,7 +201,8 @@ Task<Result<std::vector<std::string>>> abort_transactions_in(Client& client,
                                                              std::string topic,
                                                              Instant deadline) {
     Transactions transactions(client);
-    CO_TRY(const auto listed, co_await transactions.list({}, deadline));
+    Status completeness;
+    CO_TRY(const auto listed, co_await transactions.list({}, deadline, &completeness));
     std::vector<std::string> ids;
     for (const ListedTransaction& one : listed) {
         if (one.state != "Ongoing") continue;
@@ -211,6 +212,7 @@ Task<Result<std::vector<std::string>>> abort_transactions_in(Client& client,
         CO_TRY_STATUS(co_await transactions.fence(described, deadline));
         ids.push_back(one.id);
     }
+    CO_TRY_STATUS(completeness);
     co_return ids;
 }
 

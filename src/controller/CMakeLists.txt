@@ -7,6 +7,7 @@ ottla_module(controller PROTOCOL COLD
         balancer/load_history.cc balancer/load_leveler.cc balancer/placement.cc
     UNIT clocks.cc decision_batches.cc driver.cc image_replay.cc proposer.cc snapshotter.cc
     UNIT mirrors.cc
+    UNIT automatic_changes.cc
     UNIT recovery_records.cc trash.cc
     UNIT handover_table.cc handovers.cc slow_disks.cc
     UNIT acls.cc bootstrap_snapshot.cc configs.cc tiering_rules.cc controller_removal.cc delegation_tokens.cc feature_updates.cc

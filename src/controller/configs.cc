@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "base/resource_settings.h"
+#include "base/setting_values.h"
 #include "base/settings/balancer.h"
 #include "controller/balancer/plan.h"
 #include "controller/tiering_rules.h"
@@ -151,7 +152,9 @@ private:
         const bool had = old != before_.end();
         std::optional<std::string> value;
         switch (change.operation) {
-            case ConfigOperation::set: value = change.value; break;
+            case ConfigOperation::set:
+                value = stored_value(row_of(resource_.type, change.name), *change.value);
+                break;
             case ConfigOperation::remove: break;
             case ConfigOperation::append:
             case ConfigOperation::subtract: {

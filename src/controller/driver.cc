@@ -86,6 +86,7 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     driver->proposer_.emplace(ports.runtime, driver->gate_, driver->controller_, *driver->raft_,
                               driver->options_.settings, raft_options,
                               std::bind_front(&ControllerDriver::tell_of_elections, driver.get()));
+    driver->proposer_->audit_to(driver->options_.audit);
     if (driver->options_.compares_clocks) driver->proposer_->compare_clocks();
     driver->balancer_ = std::make_shared<balancer::BalancerDriver>(
         ports.runtime, driver->controller_, *driver->proposer_, *driver->raft_, raft_options.log,
@@ -206,14 +207,16 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
                            balancer::cluster_config(setting::kOttlaBalancerMode.name, mode));
         }
     }
-    CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
+    CO_TRY_STATUS(
+        co_await proposer_->propose(std::move(records), own.epoch, "the bootstrap of the cluster"));
     const raft::Term recovery = raft().quorum().lineage.recovery();
     if (recovery.epoch == own.epoch || !is_recovery_complete()) {
         auto make = [published = image(), recovery] {
             return recovery_records(*published, recovery.timestamp, recovery.epoch);
         };
         records = co_await run_on_worker(ports_.runtime, make);
-        CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
+        CO_TRY_STATUS(
+            co_await proposer_->propose(std::move(records), own.epoch, "a quorum recovery"));
     }
     co_return co_await raft_->wait_committed(raft_->proposed());
 }
@@ -252,7 +255,8 @@ Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
         if (max_idle && now - idle_since >= *max_idle) {
             idle_since = now;
             std::vector<protocol::MetadataRecord> no_op{protocol::NoOpRecord{}};
-            if (replay_.end() == end) (void)co_await proposer_->propose(std::move(no_op), term);
+            if (replay_.end() == end)
+                (void)co_await proposer_->propose(std::move(no_op), term, "an idle metadata log");
             continue;
         }
         const Instant due =

@@ -545,13 +545,17 @@ bool is_mirror_change(const Request& request) {
            request.resources.front().resource_type == kMirrorResourceType;
 }
 
+std::string mirror_named_in(const Request& request) {
+    return std::string(text_in(to_item(request.resources.front()).values, "name"));
+}
+
 Decision<protocol::IncrementalAlterConfigsResponse> change_mirror(const Controller& controller,
                                                                   const Request& request,
                                                                   IdSource& ids,
                                                                   WallTime now) {
     const Item header = to_item(request.resources.front());
     MirrorChange change{
-        std::string(text_in(header.values, "name")), std::string(text_in(header.values, "id")),
+        mirror_named_in(request), std::string(text_in(header.values, "id")),
         Operation{whole_number<uint8_t>(text_in(header.values, "operation")).value_or(UINT8_MAX)}};
     std::set<std::string_view> names;
     for (const auto& resource : std::span(request.resources).subspan(1)) {

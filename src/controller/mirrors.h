@@ -75,6 +75,8 @@ bool is_placeholder(const metadata::MetadataImage& image,
                     const std::string& topic);
 
 bool is_mirror_change(const protocol::IncrementalAlterConfigsRequest& request);
+/// The request is a mirror's change.
+std::string mirror_named_in(const protocol::IncrementalAlterConfigsRequest& request);
 
 /// An error of the first resource means that nothing was changed.
 Decision<protocol::IncrementalAlterConfigsResponse> change_mirror(

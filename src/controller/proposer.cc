@@ -4,6 +4,7 @@
 #include "base/settings/quotas.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
+#include "controller/automatic_changes.h"
 #include "controller/decision_batches.h"
 #include "controller/delegation_tokens.h"
 #include "metadata/changes.h"
@@ -162,8 +163,14 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
         log_->write(LogLevel::warning, "refused a registration: " + decision->warning);
     }
     copy.reset();  // Or it would be the last owner of the image, and free it on this thread.
+    std::string cause;
+    if (audit_ != nullptr && decision && !decision->records.empty()) {
+        auto find = [&request] { return cause_of_changes(request); };
+        cause = co_await run_on_worker(runtime_, find,
+                                       request.body.size() > protocol::kLargeMessageBytes);
+    }
     Result<bool> written = false;
-    if (decision) written = co_await write(*decision, epoch);
+    if (decision) written = co_await write(*decision, epoch, std::move(cause));
     lock_.give_back(1);
     if (is_administration) administration_lock_.give_back(1);
     if (decision && written && decision->conclude) {
@@ -218,7 +225,7 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
     CHECK(has_lock || !decision || decision->empty(), "only the lock's holder writes");
     sessions.hold_response(broker, broker_epoch);
     Result<bool> written = false;
-    if (decision) written = co_await write(*decision, epoch);
+    if (decision) written = co_await write(*decision, epoch, "a broker's heartbeat");
     if (has_lock) lock_.give_back(1);
     Result<Buffer> response = co_await wait_for_commit(std::move(decision), std::move(written));
     release();
@@ -275,25 +282,28 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         }
         if (is_due && time.earliest != time.own) maintenance.retry_trash(now);
     }
-    Result<bool> written = co_await write(step, epoch);
+    Result<bool> written = co_await write(step, epoch, "the controller's periodic work");
     lock_.give_back(1);
     co_return written;
 }
 
-Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch) {
+Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records,
+                               LeaderEpoch epoch,
+                               std::string cause) {
     EncodedDecision decision{{.records = std::move(records)}, {}, /*atomic=*/false};
     (void)co_await lock_.take(1);
-    const Result<bool> written = co_await write(decision, epoch);
+    const Result<bool> written = co_await write(decision, epoch, std::move(cause));
     lock_.give_back(1);
     if (!written) co_return std::unexpected(written.error());
     co_return Status();
 }
 
 Task<Status> Proposer::propose_atomically(std::move_only_function<Changes()> decide,
-                                          LeaderEpoch epoch) {
+                                          LeaderEpoch epoch,
+                                          std::string cause) {
     (void)co_await lock_.take(1);
     EncodedDecision decision{check_leader(epoch) ? decide() : Changes()};
-    const Result<bool> written = co_await write(decision, epoch);
+    const Result<bool> written = co_await write(decision, epoch, std::move(cause));
     lock_.give_back(1);
     if (!written) co_return std::unexpected(written.error());
     co_return Status();
@@ -318,7 +328,9 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
     co_return co_await run_on_worker(runtime_, run, on_worker);
 }
 
-Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch) {
+Task<Result<bool>> Proposer::write(EncodedDecision& decision,
+                                   LeaderEpoch epoch,
+                                   std::string cause) {
     CO_TRY_STATUS(check_leader(epoch));
     if (decision.empty()) co_return false;
     auto update = [&decision, table = controller_.handovers()]() mutable {
@@ -328,7 +340,7 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch)
     HandoverTable handovers =
         co_await run_on_worker(runtime_, update, decision.handovers.size() > max_inline_records_);
     auto writing = write_records(std::exchange(decision.records, {}), decision.atomic,
-                                 std::move(handovers), epoch);
+                                 std::move(handovers), epoch, std::move(cause));
     CO_TRY(const bool has_proposed, co_await std::move(writing));
     if (!decision.elections.empty() || !decision.handovers.empty()) on_elections_(decision);
     co_return has_proposed;
@@ -337,7 +349,8 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch)
 Task<Result<bool>> Proposer::write_records(std::vector<protocol::MetadataRecord> records,
                                            bool is_atomic,
                                            HandoverTable handovers,
-                                           LeaderEpoch epoch) {
+                                           LeaderEpoch epoch,
+                                           std::string cause) {
     CO_TRY_STATUS(check_leader(epoch));
     if (records.empty()) {
         controller_.set_handovers(std::move(handovers));
@@ -349,7 +362,12 @@ Task<Result<bool>> Proposer::write_records(std::vector<protocol::MetadataRecord>
                                   .metadata_version = controller_.image().metadata_version(),
                                   .is_atomic = is_atomic,
                                   .limits = limits_};
-    auto prepare = [&] { return prepare_write(controller_, records, options); };
+    std::vector<std::string> changes;
+    auto prepare = [&] {
+        if (audit_ != nullptr && !cause.empty())
+            changes = describe_changes(controller_.image(), records);
+        return prepare_write(controller_, records, options);
+    };
     const bool is_long = records.size() > max_inline_records_;
     CO_TRY(PreparedWrite prepared, co_await run_on_worker(runtime_, prepare, is_long));
     // The first batch is refused if the epoch has ended or the voters have changed meanwhile.
@@ -359,6 +377,9 @@ Task<Result<bool>> Proposer::write_records(std::vector<protocol::MetadataRecord>
         co_await index_topic_names();  // Undoes what prepare_write has indexed.
         co_return std::unexpected(proposed.error());
     }
+    if (!changes.empty())
+        runtime_.spawn(
+            audit_when_committed(raft_.proposed(), std::move(cause), std::move(changes)));
     metadata::MetadataImage replaced = controller_.image();
     controller_.adopt(prepared.transition);
     controller_.set_handovers(std::move(handovers));
@@ -369,6 +390,16 @@ Task<Result<bool>> Proposer::write_records(std::vector<protocol::MetadataRecord>
                           std::move(records));
     }
     co_return true;
+}
+
+Task<> Proposer::audit_when_committed(raft::Proposed end,
+                                      std::string cause,
+                                      std::vector<std::string> changes) {
+    const Gate::Pass inside = gate_.enter();
+    bool is_committed = false;
+    if (inside) is_committed = (co_await raft_.wait_committed(end)).has_value();
+    for (const std::string& line : changes)
+        audit_->record(audit::AutomaticChange{cause, line, is_committed}, runtime_.wall_time());
 }
 
 Task<Result<Buffer>> Proposer::wait_for_commit(Result<EncodedDecision> decision,

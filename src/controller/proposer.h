@@ -9,6 +9,7 @@
 //     The broker sessions change at any time, so a worker gets a copy of them.
 //   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
 //   - All batches of a decision are proposed in one step, in which its handovers change too.
+//   - Every write names its cause, for the audit log (automatic_changes.h).
 //   - A broker's request waits for at most one administrative request, and a heartbeat that changes nothing
 //     for none.
 // Belongs to the control shard.
@@ -18,6 +19,7 @@
 #include <optional>
 #include <vector>
 
+#include "audit/queue.h"
 #include "controller/answers.h"
 #include "controller/clocks.h"
 #include "controller/upkeep.h"
@@ -47,6 +49,8 @@ public:
     [[nodiscard]] ClusterTime cluster_time() const;
     /// From now on the trash waits for the clocks of other nodes.
     void compare_clocks() { compares_clocks_ = true; }
+    /// `queue` is null without an audit log.
+    void audit_to(audit::Queue* queue) { audit_ = queue; }
 
     /// Waits until no work of an earlier epoch is left, and gives the controller this image.
     Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
@@ -56,9 +60,13 @@ public:
     /// Proposes the next step of `maintenance`. False: there is nothing to do.
     Task<Result<bool>> maintain(Upkeep& maintenance, LeaderEpoch epoch);
     /// For records that no other decision can invalidate.
-    Task<Status> propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch);
+    Task<Status> propose(std::vector<protocol::MetadataRecord> records,
+                         LeaderEpoch epoch,
+                         std::string cause);
     /// Calls `decide` under the lock. Its records take effect together.
-    Task<Status> propose_atomically(std::move_only_function<Changes()> decide, LeaderEpoch epoch);
+    Task<Status> propose_atomically(std::move_only_function<Changes()> decide,
+                                    LeaderEpoch epoch,
+                                    std::string cause);
 
 private:
     [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
@@ -79,12 +87,16 @@ private:
     /// Under the lock.
     Task<> index_topic_names();
     /// Under the lock. It takes the decision's records, and does not suspend after it has proposed them.
-    /// False: there were none.
-    Task<Result<bool>> write(EncodedDecision& decision, LeaderEpoch epoch);
+    /// False: there were none. `cause` is empty if a client has asked for exactly these records.
+    Task<Result<bool>> write(EncodedDecision& decision, LeaderEpoch epoch, std::string cause);
     Task<Result<bool>> write_records(std::vector<protocol::MetadataRecord> records,
                                      bool is_atomic,
                                      HandoverTable handovers,
-                                     LeaderEpoch epoch);
+                                     LeaderEpoch epoch,
+                                     std::string cause);
+    Task<> audit_when_committed(raft::Proposed end,
+                                std::string cause,
+                                std::vector<std::string> changes);
     /// Without a lock. Waits for the handovers that an administrative request has asked for, and sets its response.
     Task<> conclude(EncodedDecision& decision, LeaderEpoch epoch);
     Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Result<bool> written);
@@ -95,6 +107,7 @@ private:
     raft::RaftDriver& raft_;
     Logger* log_;
     std::function<void(const Changes&)> on_elections_;
+    audit::Queue* audit_ = nullptr;
     Instant next_warning_;
     MutationQuotas quotas_;
     Clocks clocks_;

@@ -39,15 +39,8 @@ public:
 
 private:
     void add(std::string_view item) {
-        constexpr std::string_view kSeparator = "; ";
-        std::string& last = parts_.back();
-        if (last.empty()) {
-            last = item;
-        } else if (last.size() + kSeparator.size() + item.size() <= audit::kMaxValueBytes) {
-            last.append(kSeparator).append(item);
-        } else {
-            parts_.emplace_back(item);
-        }
+        if (parts_.back().empty()) parts_.pop_back();
+        audit::append_item(parts_, item);
     }
 
     [[nodiscard]] std::string trashed(const Uuid& id) const {

@@ -8,6 +8,7 @@
 #include "base/coordinator_topics.h"
 #include "base/java_text.h"
 #include "base/printable.h"
+#include "base/setting_values.h"
 #include "base/settings/requests.h"
 #include "base/uuid.h"
 #include "controller/controller.h"
@@ -189,9 +190,9 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
         // A tool that creates a topic again sends all that DescribeConfigs has shown, also this state.
         if (config.name.starts_with(metadata::mirror_key::kPrefix)) continue;
         TRY_STATUS(metadata::check_extension_setting(image_, config.name));
-        records.emplace_back(
-            protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), topic.name,
-                                   config.name, config.value});
+        records.emplace_back(protocol::ConfigRecord{
+            static_cast<int8_t>(metadata::ResourceType::topic), topic.name, config.name,
+            stored_value(find_topic_setting(config.name), *config.value)});
     }
     TRY_STATUS(check_topic_overrides(settings(), overrides));
     TRY_STATUS(check_tiering_settings(settings(), topic.name, {}, overrides));

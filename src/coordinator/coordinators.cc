@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/record_position.h"
 #include "base/settings/groups.h"
 #include "config/node_facts.h"
 #include "ottla/check.h"
@@ -46,7 +47,11 @@ size_t Coordinators::memory_bytes() const {
 
 void Coordinators::on_metadata(const metadata::MetadataImage& image) {
     const metadata::TopicPtr topic = image.topic(name_);
-    if (topic == topic_) return;
+    std::vector<std::string> skippable =
+        services_.metadata.settings().list(setting::kOttlaCoordinatorSkipRecords);
+    const bool retries_failed = skippable != skippable_;
+    if (topic == topic_ && !retries_failed) return;
+    skippable_ = std::move(skippable);
     topic_ = topic;
     std::map<PartitionKey, LeaderEpoch> leads;
     if (topic) {
@@ -59,7 +64,9 @@ void Coordinators::on_metadata(const metadata::MetadataImage& image) {
     }
     for (auto at = led_.begin(); at != led_.end();) {
         const auto still = leads.find(at->first);
-        if (still != leads.end() && still->second == at->second->state.terms().epoch) {
+        const coordinator::ReplicatedMachine& state = at->second->state;
+        if (still != leads.end() && still->second == state.terms().epoch &&
+            !(retries_failed && state.load_failure())) {
             ++at;
             continue;
         }
@@ -92,6 +99,11 @@ void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
     }
     terms.faults = services_.node.faults;
     terms.pacer = &pacer_;
+    for (const std::string& item : skippable_) {
+        const auto record = parse_record_position(item);
+        if (record && record->topic == name_ && record->partition == key.index)
+            terms.skippable.insert(record->offset);
+    }
     auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
     one->machine->set_budget(budget_);
     one->state.start();
@@ -131,6 +143,11 @@ CoordinatorEpochs Coordinators::epochs() const {
     CoordinatorEpochs epochs;
     for (const auto& [key, one] : led_) epochs.emplace(key, one->state.terms().epoch);
     return epochs;
+}
+
+std::optional<coordinator::LoadFailure> Coordinators::load_failure(PartitionKey key) const {
+    const auto found = led_.find(key);
+    return found == led_.end() ? std::nullopt : found->second->state.load_failure();
 }
 
 Status Coordinators::check_listed(const CoordinatorEpochs& listed) const {

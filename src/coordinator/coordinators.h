@@ -4,7 +4,9 @@
 // go with leadership: `on_metadata` starts and retires them. A feature with a coordinator derives from
 // this class and supplies the state machine.
 //
-// Invariants: one coordinator a partition and leader epoch; one that lost its epoch answers everybody
+// A coordinator that has failed to load starts again when ottla.coordinator.skip.records changes.
+//
+// Invariants: one coordinator serves a partition in a leader epoch; one that lost its epoch answers everybody
 // at once and dies when nothing of it runs any more. Belongs to the shard.
 #pragma once
 
@@ -36,6 +38,9 @@ public:
     /// Those that are led here, loading or not.
     [[nodiscard]] std::vector<PartitionKey> led() const;
     [[nodiscard]] CoordinatorEpochs epochs() const;
+    [[nodiscard]] const std::string& topic_name() const { return name_; }
+    /// See ReplicatedMachine::load_failure.
+    [[nodiscard]] std::optional<coordinator::LoadFailure> load_failure(PartitionKey key) const;
     /// See check_all_listed.
     [[nodiscard]] Status check_listed(const CoordinatorEpochs& listed) const;
     /// The client that asked is gone.
@@ -89,6 +94,8 @@ private:
     coordinator::StateBudget budget_;
     coordinator::Pacer pacer_;
     metadata::TopicPtr topic_;
+    /// It is the value of ottla.coordinator.skip.records.
+    std::vector<std::string> skippable_;
     std::map<PartitionKey, std::unique_ptr<One>> led_;
     /// Resigned, with somebody still inside.
     std::vector<std::unique_ptr<One>> leaving_;

@@ -14,6 +14,8 @@ namespace {
 
 /// Of the log, replayed in one step.
 constexpr size_t kPieceBytes = 256UZ * 1024;
+/// A read that fails for less than this may be waiting for a move or a repair.
+constexpr Duration kMaxReadRetryTime = std::chrono::seconds(10);
 
 Error not_coordinator() {
     return {ErrorCode::not_coordinator, "this broker is not the coordinator for the partition"};
@@ -81,6 +83,12 @@ Status ReplicatedMachine::check_serving() const {
                     "the coordinator is still loading its log");
     }
     return std::unexpected(not_coordinator());
+}
+
+std::optional<LoadFailure> ReplicatedMachine::load_failure() const {
+    const bool is_stuck =
+        phase_ == Phase::loading && runtime_.now() - failing_since_ >= kMaxReadRetryTime;
+    return phase_ == Phase::failed || is_stuck ? load_error_ : std::nullopt;
 }
 
 Task<Result<Answer>> ReplicatedMachine::serve(Ticket ticket, Input& input) {
@@ -286,7 +294,7 @@ Task<> ReplicatedMachine::run() {
         const bool leads_no_more = loaded.error().code == ErrorCode::not_leader_or_follower;
         log(leads_no_more ? LogLevel::debug : LogLevel::error,
             fmt::format("failed to load the log ({}); its groups or transactions are unavailable "
-                        "until another broker leads the partition or this broker restarts",
+                        "until that is repaired: see \"A coordinator cannot load\" in RECOVERY.md",
                         loaded.error().detail));
     }
     turn_.give_back(1);
@@ -321,10 +329,20 @@ Task<Status> ReplicatedMachine::load() {
 
 Task<Result<Offset>> ReplicatedMachine::load_piece(Offset from) {
     auto reading = log_.read(from, kPieceBytes);
-    Result<Buffer> piece = co_await std::move(reading);
-    if (!piece) co_return std::unexpected(std::move(piece).error());
+    const Result<Buffer> piece = co_await std::move(reading);
     if (phase_ != Phase::loading) co_return from;
-    co_return replay_batches(*piece, from, machine_, codecs_);
+    MalformedRecords malformed{terms_.skippable};
+    const Result<Offset> next = piece ? replay_batches(*piece, from, machine_, codecs_, malformed)
+                                      : std::unexpected(piece.error());
+    for (const std::string& what : malformed.skipped)
+        log(LogLevel::warning, what + "; it is skipped because of ottla.coordinator.skip.records");
+    if (!load_error_) failing_since_ = runtime_.now();
+    load_error_.reset();
+    if (!next) {
+        load_error_ = LoadFailure{malformed.failed_at.value_or(from), next.error().detail,
+                                  malformed.failed_at.has_value()};
+    }
+    co_return next;
 }
 
 Task<> ReplicatedMachine::commit_loop() {

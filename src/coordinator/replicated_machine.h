@@ -3,7 +3,8 @@
 // partition of an internal topic for as long as this broker leads it, in one leader epoch:
 //
 //   load     replay the log in pieces to its end, all of it committed; until then requests are told
-//            coordinator_load_in_progress
+//            coordinator_load_in_progress. If the log is at fault, they are told not_coordinator as in Kafka, and
+//            `load_failure` tells that from a move
 //   serve    one input at a time: the machine decides, what it wrote is appended, then replayed;
 //            answers leave when what they say is committed
 //   resign   leadership is gone: everybody who waits is told not_coordinator, the state is dropped
@@ -22,6 +23,8 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "coordinator/machine.h"
@@ -45,6 +48,16 @@ struct MachineTerms {
     Codec codec = Codec::none;
     /// Shared with the other machines of the shard. May be null.
     Pacer* pacer = nullptr;
+    /// These offsets are in ottla.coordinator.skip.records.
+    std::set<Offset> skippable{};
+};
+
+struct LoadFailure {
+    /// The load has got no further than this offset.
+    Offset offset;
+    std::string reason;
+    /// If it is false, the log could not be read at all, and skipping a record does not help.
+    bool is_malformed_record = false;
 };
 
 class ReplicatedMachine final : public OpOwner {
@@ -67,6 +80,8 @@ public:
 
     [[nodiscard]] const MachineTerms& terms() const { return terms_; }
     [[nodiscard]] bool is_serving() const { return phase_ == Phase::serving; }
+    /// The result has a value if the load has ended with a fault of the log, or has retried one read for a long time.
+    [[nodiscard]] std::optional<LoadFailure> load_failure() const;
 
     /// Calls `decide(ticket, turn)` on the machine and waits for the answer to `ticket`. Errors:
     /// coordinator_load_in_progress, not_coordinator, or why a write failed.
@@ -170,6 +185,9 @@ private:
     Logger& logger_;
     MachineTerms terms_;
     Phase phase_ = Phase::loading;
+    /// It is the latest error of the load, unless a read has succeeded since.
+    std::optional<LoadFailure> load_error_;
+    Instant failing_since_;
     std::map<Ticket, AnswerOp*> waiting_;
     std::deque<Pending> pending_;
     Instant armed_ = kNever;

@@ -36,10 +36,26 @@ Status replay_control(const BatchView& batch, const Record& record, Machine& mac
     return {};
 }
 
-Status replay_batch(
-    const Buffer& piece, const BatchView& batch, Offset from, Machine& machine, Codecs& codecs) {
-    TRY(const auto plain, codecs.records_of(batch, kMaxStoredBatchBytes));
-    RecordIterator records(batch, plain);
+Status skip_or_fail(Offset at, const Error& error, MalformedRecords& malformed) {
+    const std::string what =
+        fmt::format("the record at offset {} is malformed: {}", at.value(), error.detail);
+    if (malformed.skippable.contains(at)) {
+        malformed.skipped.push_back(what);
+        return {};
+    }
+    malformed.failed_at = at;
+    return fail(ErrorCode::malformed, what);
+}
+
+Status replay_batch(const Buffer& piece,
+                    const BatchView& batch,
+                    Offset from,
+                    Machine& machine,
+                    Codecs& codecs,
+                    MalformedRecords& malformed) {
+    const auto plain = codecs.records_of(batch, kMaxStoredBatchBytes);
+    if (!plain) return skip_or_fail(batch.base_offset(), plain.error(), malformed);
+    RecordIterator records(batch, *plain);
     for (Record record; records.next(record);) {
         const Offset at = batch.base_offset() + record.offset_delta;
         if (at < from) continue;
@@ -53,12 +69,10 @@ Status replay_batch(
                 batch.is_transactional() ? batch.producer_id() : kNoProducer;
             done = machine.replay({at, transaction, record.timestamp}, state);
         }
-        if (!done) {
-            return fail(done.error().code,
-                        fmt::format("record {}: {}", at.value(), done.error().detail));
-        }
+        if (!done) TRY_STATUS(skip_or_fail(at, done.error(), malformed));
     }
-    return records.finish();
+    const Status finished = records.finish();
+    return finished ? finished : skip_or_fail(batch.base_offset(), finished.error(), malformed);
 }
 
 }  // namespace
@@ -91,14 +105,18 @@ Result<Buffer> build_batch(std::span<const StateRecord> records,
     return batch.finish();
 }
 
-Result<Offset> replay_batches(const Buffer& piece, Offset from, Machine& machine, Codecs& codecs) {
+Result<Offset> replay_batches(const Buffer& piece,
+                              Offset from,
+                              Machine& machine,
+                              Codecs& codecs,
+                              MalformedRecords& malformed) {
     BatchCursor cursor(piece.span());
     Offset next = from;
     while (true) {
         const BatchStep step = cursor.next();
         if (step == BatchStep::corrupt) return std::unexpected(cursor.error());
         if (step != BatchStep::batch) return next;
-        TRY_STATUS(replay_batch(piece, cursor.batch(), from, machine, codecs));
+        TRY_STATUS(replay_batch(piece, cursor.batch(), from, machine, codecs, malformed));
         next = cursor.batch().offset_end();
     }
 }

@@ -125,6 +125,7 @@ std::vector<Condition> NodeState::conditions() const {
                                        "stop no other node until this one is ready again"));
     }
     add_quorum_conditions(*this, found);
+    std::ranges::transform(failed_coordinators, std::back_inserter(found), judge_coordinator);
     if (late_queues.count > 0) {
         found.push_back(make_condition(
             "queue", Verdict::good,

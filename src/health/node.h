@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "health/coordinators.h"
 #include "health/partitions.h"
 #include "ottla/types.h"
 #include "protocol/describe_cluster.h"
@@ -89,6 +90,7 @@ struct NodeState {
     bool hears_other_cluster = false;
     /// Share groups and partitions whose queue does not reach records that are due.
     Tally late_queues;
+    std::vector<FailedCoordinator> failed_coordinators;
     std::vector<Disk> disks;
     std::vector<DiskSpeed> disk_speeds;
     std::vector<Certificate> certificates;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/listener_settings.h"
+#include "base/sensitive_settings.h"
 #include "base/settings/backup.h"
 #include "base/settings/logs.h"
 #include "metadata/backup.h"
@@ -133,10 +134,12 @@ void EffectiveSettings::take(Scope scope, const ConfigValues& found, const Confi
         if (const Status may = check_here(configured_, scope, name, value); !may) {
             const auto old = before.find(name);
             const bool stays = old != before.end();
-            ignored_.push_back(fmt::format(
-                "{}; {}", may.error().detail,
-                stays ? fmt::format("the previous value {} remains in effect", old->second)
-                      : "it has no effect"));
+            const SensitiveSettings sensitive(configured_);
+            ignored_.push_back(
+                fmt::format("{}; {}", sensitive.scrubbed(may.error().detail),
+                            stays ? fmt::format("the previous value {} remains in effect",
+                                                sensitive.shown(name, old->second))
+                                  : "it has no effect"));
             if (!stays) continue;
             text = old->second;
         }

@@ -62,8 +62,9 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     }
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
-    auto& monitor =
-        shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter, transactions);
+    const auto coordinators = shard.features<broker::Coordinators>();
+    auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter,
+                                                   transactions, coordinators);
     auto& queues = shard.add<admin::QueueMonitor>(share.reporter);
     forwarded.add(admin::QueueMonitor::kCall, queues);
     auto& health = shard.add<admin::Admin>(monitor, queues, mirrors.reporter, node);

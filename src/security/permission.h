@@ -46,9 +46,6 @@ struct Permission {
     bool operator==(const Permission&) const = default;
 };
 
-/// Nothing is needed: anybody may ask.
-inline constexpr Permission kNoPermission{Operation::unknown, ResourceType::any};
-
 /// The name of the one resource of type cluster.
 inline constexpr std::string_view kCluster = "kafka-cluster";
 

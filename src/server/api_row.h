@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes a row of the API table from a typed handler, `Task<Response> handle(Context, Request)`:
 //
-//   row<handle_list_groups>(0, 5, Flow::pipelined, {Operation::describe, ResourceType::group})
+//   row<handle_heartbeat>(0, 4, Flow::pipelined, kTableChecks<Operation::read, ResourceType::group>)
 //
 // A handler may take the FeatureContext of its feature instead. Handlers start in request order, and must
 // have placed what is ordered before their first suspension (request.h). Codes in responses are wire codes;
@@ -12,6 +12,7 @@
 // and encoding its response, to a worker thread.
 #pragma once
 
+#include <concepts>
 #include <coroutine>
 #include <memory>
 #include <optional>
@@ -33,28 +34,35 @@ Result<Request> decode_body(Buffer body, int16_t version) {
     return request;
 }
 
-/// What the caller lacks for all of the request: a permission on the cluster, or on the one group or transactional
-/// id that it is about. Of requests that name several resources the handler judges each.
-template <class Request>
-std::optional<Error> check_permission(const Context& context, const Request& request) {
-    using enum security::ResourceType;
-    const auto [operation, type] = context.api.needs;
-    constexpr bool kHasError =
-        requires(typename Request::Response response) { response.error_code; };
-    constexpr bool kOfOneGroup =
-        kHasError && requires { request.group_id; } && !requires { request.groups; };
-    constexpr bool kOfOneId = kHasError && requires { request.transactional_id.size(); };
+/// The table can check a request that is about exactly one resource of the type, and that can be refused as a whole.
+template <class Request, security::ResourceType Type>
+concept CheckableByTable =
+    requires(const Request& request, const Error& why) { controller::refuse(request, why); } &&
+    (Type == security::ResourceType::cluster ||
+     (Type == security::ResourceType::group &&
+      std::same_as<decltype(Request::group_id), std::string> && !requires { &Request::groups; }) ||
+     (Type == security::ResourceType::transactional_id &&
+      std::same_as<decltype(Request::transactional_id), std::string>));
+
+/// The table checks every request that it can, and the handler all others.
+template <class Request, class Check>
+inline constexpr bool kCheckFits = std::same_as<Check, NeedsNoAcl>;
+template <class Request, security::Operation Op, security::ResourceType Type>
+inline constexpr bool kCheckFits<Request, TableChecks<Op, Type>> = CheckableByTable<Request, Type>;
+template <class Request, security::Operation Op, security::ResourceType Type>
+inline constexpr bool kCheckFits<Request, HandlerChecks<Op, Type>> =
+    !CheckableByTable<Request, Type>;
+
+/// Returns the response for a caller that lacks the permission.
+template <class Request, security::Operation Op, security::ResourceType Type>
+std::optional<typename Request::Response> refuse_unauthorized(const Context& context,
+                                                              const Request& request,
+                                                              TableChecks<Op, Type> /*check*/) {
     std::string_view name = security::kCluster;
-    if constexpr (kOfOneGroup) {
-        if (type == group) name = request.group_id;
-    }
-    if constexpr (kOfOneId) {
-        if (type == transactional_id) name = request.transactional_id;
-    }
-    const bool is_whole =
-        type == cluster || (kOfOneGroup && type == group) || (kOfOneId && type == transactional_id);
-    if (!is_whole || context.may(operation, type, name)) return std::nullopt;
-    return controller::not_authorized(type);
+    if constexpr (Type == security::ResourceType::group) name = request.group_id;
+    if constexpr (Type == security::ResourceType::transactional_id) name = request.transactional_id;
+    if (context.may(Op, Type, name)) return std::nullopt;
+    return controller::refuse(request, controller::not_authorized(Type));
 }
 
 /// One request and its handler, without their types.
@@ -83,14 +91,18 @@ protected:
 
 Task<Answer> serve_call(Context context, Buffer body, std::unique_ptr<Call> call);
 
-template <auto Handler>
+template <auto Handler, class Check>
 class TypedCall;
 
 template <class HandlerContext,
           class Request,
           class Response,
-          Task<Response> (*Handler)(HandlerContext, Request)>
-class TypedCall<Handler> final : public Call {
+          Task<Response> (*Handler)(HandlerContext, Request),
+          class Check>
+class TypedCall<Handler, Check> final : public Call {
+    static_assert(kCheckFits<Request, Check>,
+                  "a request about one resource needs kTableChecks, and any other kHandlerChecks");
+
 public:
     static constexpr protocol::ApiKey kApiKey = Request::kApiKey;
 
@@ -99,13 +111,9 @@ public:
         return protocol::decode_message(reader, version, Request::layout(), &request_);
     }
     bool prepare(const Context& context) override {
-        if (const std::optional<Error> denied = check_permission(context, request_)) {
-            if constexpr (requires { controller::refuse(request_, *denied); }) {
-                response_.emplace(controller::refuse(request_, *denied));
-            } else {
-                response_.emplace();
-            }
-            return false;
+        if constexpr (!std::convertible_to<Check, RowPermission>) {
+            response_ = refuse_unauthorized(context, request_, Check{});
+            if (response_) return false;
         }
         task_ = Handler(HandlerContext(context), std::move(request_));
         return true;
@@ -132,26 +140,34 @@ private:
     Task<Response> task_ = Task<Response>::empty();
 };
 
-/// Decodes, calls the handler, encodes.
-template <auto Handler>
+/// Decodes, checks the permission if `Check` is a TableChecks, calls the handler, encodes.
+template <auto Handler, class Check>
 Task<Answer> handle(Context context, Buffer body) {
     // make_unique would instantiate a unique_ptr for each API.
-    return serve_call(context, std::move(body), std::unique_ptr<Call>(new TypedCall<Handler>));
+    return serve_call(context, std::move(body),
+                      std::unique_ptr<Call>(new TypedCall<Handler, Check>));
 }
 
-template <auto Handler>
+/// For the rest of the server, the check is part of the row's function.
+template <security::Operation Op, security::ResourceType Type>
+constexpr RowPermission permission_of(TableChecks<Op, Type> /*check*/) {
+    return kHandlerChecks<Op, Type>;
+}
+constexpr RowPermission permission_of(RowPermission needs) { return needs; }
+
+template <auto Handler, class Check>
 constexpr ApiHandler row(int16_t min_version,
                          int16_t max_version,
                          Flow flow,
-                         security::Permission needs,
+                         Check check,
                          Listeners listeners = Listeners::broker) {
-    return {TypedCall<Handler>::kApiKey,
+    return {TypedCall<Handler, Check>::kApiKey,
             min_version,
             max_version,
             min_version,
             flow,
-            needs,
-            handle<Handler>,
+            permission_of(check),
+            handle<Handler, Check>,
             listeners};
 }
 

@@ -10,8 +10,8 @@
 #include "ottla/buffer.h"
 #include "ottla/task.h"
 #include "protocol/api_key.h"
-#include "security/permission.h"
 #include "server/request.h"
+#include "server/row_permission.h"
 
 namespace ottla::broker {
 class Feature;
@@ -32,7 +32,7 @@ struct ApiHandler {
     int16_t advertised_min;
     Flow flow;
     /// What a caller needs for all of it; with resources of its own, for each of them.
-    security::Permission needs;
+    RowPermission needs;
     Task<Answer> (*serve)(Context context, Buffer body);
     Listeners listeners = Listeners::broker;
     /// Its time counts against the request quota, unless its handler finds that another broker asks.

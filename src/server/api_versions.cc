@@ -4,8 +4,8 @@
 #include "metadata/features.h"
 #include "server/api_row.h"
 #include "server/common.h"
-#include "server/request_counters.h"
 #include "server/connection_apis.h"
+#include "server/request_counters.h"
 
 namespace ottla::server {
 
@@ -101,7 +101,7 @@ Task<Answer> serve_api_versions(Context context, Buffer body) {
         co_return answer;
     }
     if (is_known) {
-        auto normal = handle<handle_api_versions>(context, std::move(body));
+        auto normal = handle<handle_api_versions, NeedsNoAcl>(context, std::move(body));
         co_return co_await std::move(normal);
     }
     protocol::ApiVersionsResponse response;

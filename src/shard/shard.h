@@ -43,6 +43,15 @@ public:
     }
     /// One that was constructed from `services()`.
     void add(std::unique_ptr<Feature> feature) { features_.push_back(std::move(feature)); }
+    /// Returns the features so far that are an `F`.
+    template <class F>
+    [[nodiscard]] std::vector<const F*> features() const {
+        std::vector<const F*> found;
+        for (const auto& feature : features_) {
+            if (const auto* const one = dynamic_cast<const F*>(feature.get())) found.push_back(one);
+        }
+        return found;
+    }
     /// `shards`: all of the node by index. `controller` and `watcher` are called on the control shard.
     void join(std::span<Shard* const> shards,
               ControllerLink& controller,

@@ -165,6 +165,46 @@ Task<Result<std::vector<TopicClient::Fetched>>> TopicClient::fetch(
     co_return results;
 }
 
+Task<Result<client::PartitionRecords>> TopicClient::read(PartitionKey key,
+                                                         client::PartitionRead read) {
+    CO_TRY(const Leader leader, leader_of(key));
+    if (leader.id == services_.node.id) {
+        auto work = [&](TopicClient& there) {
+            return read_local_replica(there.services_.partitions, key, read);
+        };
+        co_return co_await on(router().owner_of(key), work);
+    }
+    auto request = read.request({leader.topic, key.topic_id}, key.index);
+    CO_TRY(auto response, co_await call(links_, leader.id, std::move(request)));
+    co_return client::only_partition_of(std::move(response));
+}
+
+Task<Result<client::PartitionRecords>> read_local_replica(const PartitionTable& partitions,
+                                                          PartitionKey key,
+                                                          client::PartitionRead read) {
+    replication::Partition* const partition = partitions.find(key);
+    if (partition == nullptr) co_return std::unexpected(partitions.why_missing(key));
+    const Gate::Pass inside = partition->enter();
+    const replication::FetchAsk params{
+        .from = std::max(read.from, partition->log().log_start()),
+        .max_bytes = static_cast<size_t>(read.max_bytes),
+        .at_least_one = true,
+        .from_any = true,
+        .committed = read.isolation == client::Isolation::read_committed,
+        .use = storage::ReadUse::internal};
+    const replication::FetchAnswer result = co_await partition->fetch(params);
+    if (result.error != ErrorCode::none) co_return fail(result.error);
+    client::PartitionRecords data;
+    data.high_watermark = result.high_watermark.value();
+    data.last_stable_offset = result.last_stable_offset.value();
+    auto& aborted = data.aborted_transactions.emplace();
+    for (const storage::AbortedTransaction& one : result.aborted)
+        aborted.push_back({one.producer.value(), one.first.value()});
+    // A slice would keep its journal chunk.
+    data.records.emplace().append(Buffer::copy_of(result.records.flatten().span()));
+    co_return data;
+}
+
 /// After a wait it returns nothing, and the caller fetches again.
 Task<std::vector<TopicClient::Fetched>> TopicClient::fetch_here(
     Uuid topic_id, std::span<const Position> positions) {

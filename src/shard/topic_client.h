@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "client/first_unread.h"
 #include "shard/broker_links.h"
 #include "shard/placement.h"
 #include "shard/shard_router.h"
@@ -23,6 +24,11 @@ enum class OffsetSpec : int8_t {
     earliest_local = -4,
     earliest_pending_upload = -6
 };
+
+/// Reads a replica of this shard, as a Fetch request would.
+Task<Result<client::PartitionRecords>> read_local_replica(const PartitionTable& partitions,
+                                                          PartitionKey key,
+                                                          client::PartitionRead read);
 
 class TopicClient final : public Sharded {
 public:
@@ -45,6 +51,7 @@ public:
     Task<Result<storage::EpochEnd>> end_of_epoch(PartitionKey key, LeaderEpoch epoch);
     /// Waits a little for committed records. The partitions have one leader and, if that is this broker, one shard.
     Task<Result<std::vector<Fetched>>> fetch(Uuid topic_id, std::vector<Position> positions);
+    Task<Result<client::PartitionRecords>> read(PartitionKey key, client::PartitionRead read);
 
     void abort_fenced();
     Task<> close();

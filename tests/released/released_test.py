@@ -28,6 +28,11 @@ THROTTLES = {"leader.replication.throttled.rate", "follower.replication.throttle
              "replica.alter.log.dirs.io.max.bytes.per.second"}
 
 
+def with_upgrade_step(command):
+    """The changelog tells scripts that remove a DENY to add this option."""
+    return f"{command} --widen-access" if command.startswith("ottla acl remove --all {server}") else command
+
+
 def after_transaction(lines, name, committed):
     """The contents once the open transaction `name` has ended. Its topic and its group have the same name."""
     result = {f"group {name} classic Empty", f"offset {name} orders 0 7 at-7"} if committed else set()
@@ -207,7 +212,7 @@ class Commands(Release):
         shell = commands.Shell(cluster, directory, self.folder)
         for code, command, fields in commands.parse(self.lines("commands")):
             with self.subTest(command):
-                shell.check(code, command, fields)
+                shell.check(code, with_upgrade_step(command), fields)
 
 
 class FeatureLevels(unittest.TestCase):

@@ -9,7 +9,9 @@
 #include "app/cli/feature_levels.h"
 #include "app/cli/requests.h"
 #include "app/common/output.h"
+#include "base/java_text.h"
 #include "client/access.h"
+#include "client/configs.h"
 #include "protocol/describe_cluster.h"
 #include "security/authorizer.h"
 
@@ -41,7 +43,67 @@ std::vector<std::vector<security::Acl>> acl_batches(std::vector<security::Acl> a
     return batches;
 }
 
+/// The result has no value if no broker shows the setting.
+Task<std::optional<bool>> any_broker_allows_without_acls(Session session) {
+    const auto brokers = co_await session.client.brokers(session.deadline());
+    if (!brokers) co_return std::nullopt;
+    std::optional<bool> allows;
+    for (const BrokerId broker : *brokers) {
+        const auto settings = co_await read_access_settings(session, broker);
+        if (!settings) continue;
+        if (settings->allows_without_acls != false) co_return settings->allows_without_acls;
+        allows = false;
+    }
+    co_return allows;
+}
+
 }  // namespace
+
+Task<Result<AccessSettings>> read_access_settings(Session session, BrokerId broker) {
+    auto describing = client::describe_configs(session.client, client::ConfigOf::broker,
+                                               std::to_string(broker.value()), session.deadline());
+    CO_TRY(const auto entries, co_await std::move(describing));
+    AccessSettings settings;
+    for (const client::ConfigEntry& entry : entries) {
+        if (!entry.value && !entry.is_sensitive) continue;
+        if (entry.name == "super.users") settings.super_users = entry.value;
+        if (entry.name == "allow.everyone.if.no.acl.found") {
+            settings.allows_without_acls = entry.value.transform(
+                [](const std::string& value) { return ascii_lower(value) == "true"; });
+        }
+    }
+    co_return settings;
+}
+
+Task<security::AclRemoval> plan_acl_removal(Session session,
+                                            std::vector<security::Acl> unwanted,
+                                            std::vector<security::Acl> staying,
+                                            bool may_widen) {
+    if (may_widen) co_return security::AclRemoval{std::move(unwanted), {}, {}};
+    security::AclRemoval cautious = security::plan_removal(unwanted, staying, true);
+    if (cautious.kept_last.empty()) co_return cautious;
+    const std::optional<bool> allows = co_await any_broker_allows_without_acls(session);
+    if (allows == false) co_return security::plan_removal(std::move(unwanted), staying, false);
+    if (!allows) notice("cannot read allow.everyone.if.no.acl.found, so it is assumed to be true");
+    co_return cautious;
+}
+
+Status report_kept_acls(const security::AclRemoval& plan) {
+    for (const security::Acl& acl : plan.kept_denials)
+        notice(fmt::format("keeping {}: removing a DENY can widen access", to_string(acl)));
+    for (const security::Acl& acl : plan.kept_last) {
+        notice(
+            fmt::format("keeping {}: no other ACL would cover {}, and "
+                        "allow.everyone.if.no.acl.found would open it to everyone",
+                        to_string(acl), resource_text(acl)));
+    }
+    const size_t kept = plan.kept_denials.size() + plan.kept_last.size();
+    if (kept == 0) return {};
+    return fail(ErrorCode::policy_violation,
+                fmt::format("{} ACL(s) stay, because removing them can widen access; add {} to "
+                            "remove them too",
+                            kept, kWidenAccessOption));
+}
 
 Task<Status> check_may_change_acls(Session session) {
     protocol::DescribeClusterRequest request;

@@ -6,8 +6,8 @@
 #include "app/cli/acl_words.h"
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
+#include "base/java_text.h"
 #include "client/access.h"
-#include "client/configs.h"
 
 namespace ottla::app {
 
@@ -27,25 +27,50 @@ Rows rows_of(const std::vector<Acl>& rules) {
     return rows;
 }
 
-class List final : public Command {
-public:
+struct Selection {
     security::AclFilter filter;
     std::vector<security::Operation> operations{security::Operation::any};
-    bool removes = false;
+
+    [[nodiscard]] bool matches(const Acl& acl) const {
+        return filter.matches(acl) && std::ranges::any_of(operations, [&acl](auto operation) {
+                   return operation == security::Operation::any || operation == acl.operation;
+               });
+    }
+};
+
+class List final : public Command {
+public:
+    Selection selection;
 
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
-        std::vector<Acl> rules;
-        for (const security::Operation operation : operations) {
-            filter.operation = operation;
-            auto request = removes ? delete_matching_acls(session, filter)
-                                   : acls.list(filter, session.deadline());
-            CO_TRY(const auto found, co_await std::move(request));
-            rules.insert(rules.end(), found.begin(), found.end());
-        }
-        if (removes && rules.empty()) notice("no ACL matches, so nothing was removed");
+        CO_TRY(auto rules, co_await acls.list(selection.filter, session.deadline()));
+        std::erase_if(rules, [this](const Acl& acl) { return !selection.matches(acl); });
         print(render(rows_of(rules), session.format));
         co_return Status{};
+    }
+};
+
+class Remove final : public Command {
+public:
+    Selection selection;
+    bool is_dry_run = false;
+    bool may_widen = false;
+
+    Task<Status> run(Session session) override {
+        if (!is_dry_run) CO_TRY_STATUS(co_await check_may_change_acls(session));
+        client::Acls acls(session.client);
+        CO_TRY(const auto all, co_await acls.list({}, session.deadline()));
+        std::vector<Acl> unwanted;
+        std::vector<Acl> staying;
+        for (const Acl& acl : all) (selection.matches(acl) ? unwanted : staying).push_back(acl);
+        if (unwanted.empty()) notice("no ACL matches, so nothing was removed");
+        const security::AclRemoval plan =
+            co_await plan_acl_removal(session, std::move(unwanted), std::move(staying), may_widen);
+        if (!is_dry_run) CO_TRY_STATUS(co_await delete_acls(session, plan.removed));
+        print(render(rows_of(plan.removed), session.format));
+        if (is_dry_run) notice("dry run, nothing was changed");
+        co_return report_kept_acls(plan);
     }
 };
 
@@ -65,12 +90,18 @@ public:
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
         CO_TRY(const auto rules, co_await acls.list({}, session.deadline()));
-        CO_TRY(security::Authorizer::Policy policy, co_await policy_of(session));
-        security::Authorizer authorizer(std::move(policy));
+        CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
+        AccessSettings settings;
+        if (!brokers.empty()) {
+            CO_TRY(settings, co_await read_access_settings(session, brokers.front()));
+        }
+        security::Authorizer authorizer({security::super_users(settings.super_users.value_or("")),
+                                         settings.allows_without_acls.value_or(true)});
         for (const Acl& rule : rules) authorizer.add(rule);
         const security::Verdict verdict =
             authorizer.explain({question.principal, question.host}, question.operation,
                                question.resource, question.name);
+        CO_TRY_STATUS(check_is_certain(verdict, settings));
         print(fmt::format("{}\n", explain(verdict)));
         if (fails_if_denied && !verdict.allowed)
             co_return fail(ErrorCode::policy_violation, "the operation is denied");
@@ -78,22 +109,22 @@ public:
     }
 
 private:
-    static Task<Result<security::Authorizer::Policy>> policy_of(Session session) {
-        security::Authorizer::Policy policy;
-        CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
-        if (brokers.empty()) co_return policy;
-        auto asking =
-            client::describe_configs(session.client, client::ConfigOf::broker,
-                                     std::to_string(brokers.front().value()), session.deadline());
-        CO_TRY(const auto settings, co_await std::move(asking));
-        for (const auto& setting : settings) {
-            const std::string value = setting.value.value_or("");
-            if (setting.name == "allow.everyone.if.no.acl.found") {
-                policy.allow_without_rules = value == "true";
-            }
-            if (setting.name == "super.users") policy.super_users = security::super_users(value);
+    /// Fails if the verdict depends on a setting that the broker hides.
+    static Status check_is_certain(const security::Verdict& verdict,
+                                   const AccessSettings& settings) {
+        if (!verdict.allowed && !settings.super_users) {
+            return fail(ErrorCode::policy_violation,
+                        "cannot read super.users, which the broker hides as sensitive: the ACLs do "
+                        "not allow this, so it works only if the user is a super user");
         }
-        co_return policy;
+        if (verdict.ground == security::Verdict::Ground::nothing_ruled &&
+            !settings.allows_without_acls) {
+            return fail(
+                ErrorCode::policy_violation,
+                "cannot read allow.everyone.if.no.acl.found, which the broker hides as "
+                "sensitive: no ACL covers this resource, so that setting and super.users decide");
+        }
+        return {};
     }
 };
 
@@ -135,34 +166,56 @@ Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect
     return add;
 }
 
-Result<std::unique_ptr<Command>> read_list(Arguments& arguments, bool removes) {
-    auto list = std::make_unique<List>();
-    list->removes = removes;
+/// A list shows all that covers a resource, and a removal takes exactly its pattern.
+Result<Selection> read_selection(Arguments& arguments, bool is_exact) {
+    Selection selection;
+    security::AclFilter& filter = selection.filter;
     TRY(const auto user, arguments.option("--user"));
     TRY(const auto operation, arguments.option("--operation"));
-    if (user) list->filter.principal = principal_named(*user);
+    TRY(const auto effect, arguments.option("--effect"));
+    TRY(filter.host, arguments.option("--host"));
+    if (user) filter.principal = principal_named(*user);
     if (operation) {
-        TRY(list->operations, parse_operations(*operation));
+        TRY(selection.operations, parse_operations(*operation));
+    }
+    if (effect) {
+        const std::string word = ascii_lower(*effect);
+        if (word != "allow" && word != "deny") return usage_error("--effect must be allow or deny");
+        filter.effect = word == "allow" ? security::Effect::allow : security::Effect::deny;
     }
     if (const auto resource = arguments.word()) {
         TRY(const Acl rule, parse_resource(*resource));
-        list->filter.resource = rule.resource;
-        list->filter.name = rule.name;
-        // What is shown is all that covers it; removed is exactly that.
-        list->filter.pattern = removes ? rule.pattern : security::PatternType::match;
+        filter.resource = rule.resource;
+        filter.name = rule.name;
+        filter.pattern = is_exact ? rule.pattern : security::PatternType::match;
     }
-    const bool is_everything = !user && !operation && !list->filter.name;
-    if (removes && is_everything && !arguments.flag("--all")) {
-        return fail(ErrorCode::invalid_argument,
-                    "specify the ACLs to remove: a resource, --user, --operation or --all");
+    const bool is_everything = !user && !operation && !effect && !filter.host && !filter.name;
+    if (is_exact && is_everything && !arguments.flag("--all")) {
+        return usage_error(
+            "specify the ACLs to remove: a resource, --user, --operation, --effect, --host or "
+            "--all");
     }
+    return selection;
+}
+
+Result<std::unique_ptr<Command>> read_list(Arguments& arguments) {
+    auto list = std::make_unique<List>();
+    TRY(list->selection, read_selection(arguments, false));
     return list;
+}
+
+Result<std::unique_ptr<Command>> read_remove(Arguments& arguments) {
+    auto remove = std::make_unique<Remove>();
+    remove->is_dry_run = arguments.flag("--dry-run");
+    remove->may_widen = arguments.flag(kWidenAccessOption);
+    TRY(remove->selection, read_selection(arguments, true));
+    return remove;
 }
 
 Result<std::unique_ptr<Command>> read_acl_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
-    if (verb == "list") return read_list(arguments, false);
-    if (verb == "remove") return read_list(arguments, true);
+    if (verb == "list") return read_list(arguments);
+    if (verb == "remove") return read_remove(arguments);
     if (verb == "allow") return read_add(arguments, security::Effect::allow);
     if (verb == "deny") return read_add(arguments, security::Effect::deny);
     if (verb == "check") return read_check(arguments);

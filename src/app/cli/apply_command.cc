@@ -53,6 +53,7 @@ public:
     std::optional<std::string> registry_urls;
     bool is_dry_run = false;
     bool prunes = false;
+    bool may_widen = false;
 
     Task<Status> run(Session session) override {
         CO_TRY_STATUS(co_await plan_topics(session));
@@ -69,7 +70,8 @@ public:
             co_return fail(valid.error().code, error_text(valid.error()) + "; nothing was changed");
         print_plan(session.format);
         if (plan_.rows.empty()) {
-            notice("the cluster already matches the file");
+            if (removal_.kept_denials.empty() && removal_.kept_last.empty())
+                notice("the cluster already matches the file");
         } else if (is_dry_run) {
             notice("dry run, nothing was changed");
         } else {
@@ -84,7 +86,7 @@ public:
             }
             notice(fmt::format("applied {} changes", plan_.rows.size()));
         }
-        co_return Status();
+        co_return report_kept_acls(removal_);
     }
 
 private:
@@ -290,12 +292,16 @@ private:
             new_acls_.push_back(acl);
             note_acl("create", acl);
         }
+        std::vector<Acl> unwanted;
+        std::vector<Acl> staying = new_acls_;
         for (const Acl& acl : current) {
-            if (!prunes || !principals.contains(acl.principal) || desired.acls.contains(acl))
-                continue;
-            old_acls_.push_back(acl);
-            note_acl("delete", acl);
+            const bool is_pruned =
+                prunes && principals.contains(acl.principal) && !desired.acls.contains(acl);
+            (is_pruned ? unwanted : staying).push_back(acl);
         }
+        removal_ =
+            co_await plan_acl_removal(session, std::move(unwanted), std::move(staying), may_widen);
+        for (const Acl& acl : removal_.removed) note_acl("delete", acl);
         co_return Status();
     }
 
@@ -350,7 +356,7 @@ private:
                 co_await quotas.change(entity, changes, session.deadline(), validate_only));
         }
         // ACLs come last, because they may take rights from this very user.
-        if (new_acls_.empty() && old_acls_.empty()) co_return Status();
+        if (new_acls_.empty() && removal_.removed.empty()) co_return Status();
         if (validate_only && desired.first_range) {
             const Status supported =
                 co_await check_supports_range(session, desired.first_range->second);
@@ -363,7 +369,7 @@ private:
         if (validate_only && is_dry_run) co_return Status();
         if (validate_only) co_return co_await check_may_change_acls(session);
         CO_TRY_STATUS(co_await create_acls(session, std::move(new_acls_)));
-        co_return co_await delete_acls(session, std::move(old_acls_));
+        co_return co_await delete_acls(session, removal_.removed);
     }
 
     Rows plan_{.columns = {"action", "type", "name", "change", "warning"}, .rows = {}};
@@ -373,7 +379,7 @@ private:
     std::map<std::string, int32_t> partition_counts_;
     std::map<std::string, std::vector<client::ConfigChange>> config_changes_;
     std::vector<Acl> new_acls_;
-    std::vector<Acl> old_acls_;
+    security::AclRemoval removal_;
     std::map<client::QuotaEntity, std::map<std::string, std::optional<double>>> quota_changes_;
 };
 
@@ -381,6 +387,7 @@ Result<std::unique_ptr<Command>> read_apply(Arguments& arguments) {
     auto apply = std::make_unique<Apply>();
     apply->is_dry_run = arguments.flag("--dry-run");
     apply->prunes = arguments.flag("--prune");
+    apply->may_widen = arguments.flag(kWidenAccessOption);
     TRY(apply->registry_urls, arguments.option(kRegistryOption));
     const auto file = arguments.word();
     if (!file) return usage_error(kApplyUsage);

@@ -17,6 +17,7 @@
 #include "app/common/mounted_secrets.h"
 #include "base/backoff.h"
 #include "base/printable.h"
+#include "base/sensitive_settings.h"
 #include "io/backend.h"
 #include "ottla/settings.h"
 #include "ottla/sync.h"
@@ -24,7 +25,9 @@
 
 namespace ottla::app {
 
-void notice(std::string_view text) { print_error(fmt::format("ottla: {}\n", printable(text))); }
+void notice(std::string_view text) {
+    print_error(fmt::format("ottla: {}\n", printable(without_url_logins(text))));
+}
 
 std::unexpected<Error> usage_error(std::string_view why) {
     return fail(ErrorCode::invalid_argument, std::string(why));

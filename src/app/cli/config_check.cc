@@ -18,7 +18,6 @@
 #include "app/daemon/shard_count.h"
 #include "base/listener_settings.h"
 #include "base/mirror_settings.h"
-#include "base/settings/access.h"
 #include "base/settings/quorum.h"
 #include "config/log_dirs.h"
 #include "config/memory_fit.h"
@@ -161,7 +160,6 @@ Result<Collected> read_sources(Arguments& arguments) {
     if (sources.file_name.empty()) return usage_error(kConfigUsage);
     TRY_STATUS(arguments.finish());
     TRY(sources.file_text, read_file_up_to(sources.file_name, kMaxSettingsFile));
-    TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
     return collect(sources);
 }
 
@@ -171,23 +169,20 @@ Status check(Arguments& arguments) {
     const bool is_strict = arguments.flag("--strict");
     TRY(Collected collected, read_sources(arguments));
     const std::vector<Entry> entries = collected.entries.all;
+    const SensitiveSettings sensitive = collected.sensitive();
     const auto invalid = take_invalid(collected.entries);
     TRY(Configured configured, validate(std::move(collected)));
     TRY_STATUS(load_mirror_sources(configured));
-    const std::vector<std::string> sensitive =
-        configured.settings.list(setting::kOttlaSensitiveSettings);
 
     Rows rows{.columns = {"setting", "state", "value", "source", "note"}, .rows = {}};
     for (const Entry& entry : entries) {
         const Effect effect = invalid.contains(entry.key) ? Effect{"invalid", invalid.at(entry.key)}
                                                           : effect_of(entry, configured);
-        // The value of a mistyped key may be a password too.
-        const Setting* const row = row_of(entry.key);
-        const bool is_hidden = row == nullptr || row->type == SettingType::password ||
-                               std::ranges::count(sensitive, entry.key) != 0;
         const Cell none = std::monostate();
-        rows.rows.push_back({entry.key, effect.state, is_hidden ? none : Cell(entry.value),
-                             entry.from, effect.note.empty() ? none : Cell(effect.note)});
+        rows.rows.push_back(
+            {entry.key, effect.state,
+             sensitive.is_secret(entry.key) ? none : Cell(sensitive.shown(entry.key, entry.value)),
+             entry.from, effect.note.empty() ? none : Cell(sensitive.scrubbed(effect.note))});
     }
     std::ranges::sort(rows.rows);
     print(render(rows, format));
@@ -197,9 +192,14 @@ Status check(Arguments& arguments) {
     const Status starts = invalid.empty()
                               ? check_node(configured.settings, warnings)
                               : fail(ErrorCode::invalid_config, invalid.begin()->second);
-    for (const std::string& warning : warnings.lines) notice("warning: " + warning);
-    if (!starts)
-        return fail(ErrorCode::invalid_config, "a node would not start: " + starts.error().detail);
+    for (const std::string& note : configured.notes) notice(note);
+    for (const std::string& warning : warnings.lines)
+        notice("warning: " + sensitive.scrubbed(warning));
+    if (!starts) {
+        const Error why =
+            explain_configuration_error(starts.error(), sensitive, configured.variables);
+        return fail(ErrorCode::invalid_config, "a node would not start: " + why.detail);
+    }
     if (is_strict && !warnings.lines.empty())
         return fail(ErrorCode::invalid_config,
                     "a node would start, but --strict allows no warnings");

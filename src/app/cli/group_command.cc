@@ -62,7 +62,8 @@ class List final : public Command {
 public:
     Task<Status> run(Session session) override {
         client::Groups groups(session.client);
-        CO_TRY(const auto listed, co_await groups.list(session.deadline()));
+        Status completeness;
+        CO_TRY(const auto listed, co_await groups.list(session.deadline(), &completeness));
         Rows rows{.columns = {"group", "state", "type", "protocol"}, .rows = {}};
         for (const client::ListedGroup& group : listed) {
             rows.rows.push_back({group.id, cell_of(group.state), cell_of(group.type),
@@ -70,7 +71,7 @@ public:
         }
         print(render(rows, session.format));
         co_await warn_of_missing_coordinators(session);
-        co_return Status{};
+        co_return completeness;
     }
 };
 

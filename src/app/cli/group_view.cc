@@ -11,6 +11,7 @@
 #include "app/cli/requests.h"
 #include "app/common/spelling.h"
 #include "client/consumer.h"
+#include "client/first_unread.h"
 #include "client/offsets.h"
 
 namespace ottla::app {
@@ -153,13 +154,37 @@ Task<Result<GroupView>> view_group(client::Client& client,
     co_return view;
 }
 
+namespace {
+
+Task<Result<client::PartitionRecords>> read_from_leader(client::Client& client,
+                                                        TopicPartition name,
+                                                        client::PartitionRead read) {
+    const Instant deadline = client.runtime().now() + std::chrono::seconds(10);
+    CO_TRY(const client::Topic topic, co_await client.topic(name.topic, false, deadline));
+    CO_TRY(client::Connection* const leader,
+           co_await client.leader(name.topic, name.partition.value(), deadline));
+    auto request = read.request({topic.name, topic.id}, name.partition);
+    CO_TRY(auto response, co_await leader->call(std::move(request), deadline));
+    co_return client::only_partition_of(std::move(response));
+}
+
+}  // namespace
+
 Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row) {
+    constexpr int kMaxReads = 256;
     const std::optional<int64_t> lag = row.unread();
     if (!lag) co_return std::nullopt;
     if (*lag <= 0) co_return 0;
+    const auto read = [&](client::PartitionRead one) {
+        return read_from_leader(client, *row.partition, one);
+    };
+    const auto first = co_await client::find_first_unread(
+        read, std::max(*row.committed, row.log_start), kMaxReads);
+    if (!first || first->state == client::FirstUnread::State::unfinished) co_return std::nullopt;
+    if (first->state == client::FirstUnread::State::none) co_return 0;
     // One batch is enough: what is asked for first in it is the oldest that waits.
     client::Consumer reader(client, row.partition->topic, 1);
-    reader.assign({{row.partition->partition.value(), std::max(*row.committed, row.log_start)}});
+    reader.assign({{row.partition->partition.value(), first->offset}});
     const auto records = co_await reader.poll(Duration{});
     if (!records || records->empty()) co_return std::nullopt;
     const WallTime written = records->front().timestamp;

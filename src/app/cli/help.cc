@@ -127,6 +127,8 @@ Examples:
   --dry-run   only print the plan; by default it is also carried out
   --prune     also remove the other settings, ACLs and quotas of the topics, principals and
               entities in the file. No topic is ever deleted.
+  --widen-access   also prune a DENY, or a resource's last ACLs under
+              allow.everyone.if.no.acl.found; by default they stay, and the exit code is 1
 
 Examples:
   $ ottla apply topics.yaml --dry-run
@@ -300,9 +302,14 @@ Examples:
   OPERATION        read, write, create, delete, alter, describe, describe_configs, all, ...
   --host ADDRESS   default: every host; for check, 127.0.0.1
   --exit-code      exit with 1 if the operation is denied; by default check exits with 0
+  --effect EFFECT  select only ALLOW or only DENY; by default both
+  --dry-run        only print what remove would remove; by default it is carried out
+  --widen-access   also remove a DENY, or a resource's last ACLs under
+                   allow.everyone.if.no.acl.found; by default they stay, and the exit code is 1
 
 Examples:
   $ ottla acl allow billing read,describe topic:orders 'group:billing*'
+  $ ottla acl remove topic:orders --user billing --effect allow --dry-run
   $ ottla acl check billing write topic:orders --exit-code
 )"},
     {"user", R"(

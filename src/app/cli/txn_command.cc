@@ -51,7 +51,9 @@ class List final : public Command {
 public:
     Task<Status> run(Session session) override {
         Transactions transactions(session.client);
-        CO_TRY(const auto listed, co_await transactions.list({}, session.deadline()));
+        Status completeness;
+        CO_TRY(const auto listed,
+               co_await transactions.list({}, session.deadline(), &completeness));
         Rows rows{.columns = {"transactional_id", "state", "producer_id", "coordinator"},
                   .rows = {}};
         for (const client::ListedTransaction& one : listed) {
@@ -59,7 +61,7 @@ public:
                 {one.id, one.state, one.producer_id, int64_t{one.coordinator.value()}});
         }
         print(render(rows, session.format));
-        co_return Status{};
+        co_return completeness;
     }
 };
 
@@ -103,10 +105,11 @@ public:
             }
         }
         Transactions transactions(session.client);
-        CO_TRY(const auto hanging,
-               co_await transactions.hanging_in(std::move(partitions), session.deadline()));
+        Status completeness;
+        CO_TRY(const auto hanging, co_await transactions.hanging_in(
+                                       std::move(partitions), session.deadline(), &completeness));
         print_open(session, hanging);
-        co_return Status{};
+        co_return completeness;
     }
 
 private:
@@ -173,10 +176,11 @@ public:
 private:
     /// A marker in one partition of a live transaction would let the rest of it commit.
     [[nodiscard]] Status not_hanging() const {
-        return fail(ErrorCode::invalid_txn_state,
-                    fmt::format("no hanging transaction starts at offset {}; to abort a transaction "
-                                "that its coordinator still tracks, use `ottla txn abort ID`",
-                                start_));
+        return fail(
+            ErrorCode::invalid_txn_state,
+            fmt::format("no hanging transaction starts at offset {}; to abort a transaction "
+                        "that its coordinator still tracks, use `ottla txn abort ID`",
+                        start_));
     }
 
     std::vector<TopicPartition> partitions_;

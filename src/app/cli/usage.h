@@ -103,7 +103,7 @@ inline constexpr std::string_view kSchemaUsage =
     "       ottla schema diff SUBJECT [OLD] [NEW | --file FILE]\n"
     "       ottla schema delete SUBJECT VERSION | --all-versions  [--permanent]";
 inline constexpr std::string_view kApplyUsage =
-    "usage: ottla apply FILE [--dry-run] [--prune] [--schema-registry URL]";
+    "usage: ottla apply FILE [--dry-run] [--prune] [--widen-access] [--schema-registry URL]";
 inline constexpr std::string_view kClientUsage =
     "usage: ottla client list [--topic TOPIC] [--limit N]";
 inline constexpr std::string_view kQuotaUsage =
@@ -113,9 +113,10 @@ inline constexpr std::string_view kQuotaUsage =
     "       QUOTA: producer_byte_rate, consumer_byte_rate, request_percentage,\n"
     "              controller_mutation_rate; connection_creation_rate (with --ip)";
 inline constexpr std::string_view kAclUsage =
-    "usage: ottla acl list [RESOURCE] [--user USER]\n"
+    "usage: ottla acl list [RESOURCE] [--user USER] [--effect allow|deny] [--host ADDRESS]\n"
     "       ottla acl allow|deny USER OPERATION[,OPERATION]... RESOURCE... [--host ADDRESS]\n"
     "       ottla acl remove [RESOURCE] [--user USER] [--operation OPERATION] | --all\n"
+    "             [--effect allow|deny] [--host ADDRESS] [--dry-run] [--widen-access]\n"
     "       ottla acl check USER OPERATION RESOURCE [--host ADDRESS] [--exit-code]\n"
     "       RESOURCE: topic:NAME, group:NAME, transactional-id:NAME, cluster; NAME* is a prefix";
 inline constexpr std::string_view kUserUsage =

@@ -5,10 +5,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 
 #include "app/common/config_providers.h"
 #include "app/common/environment.h"
+#include "app/common/mounted_secrets.h"
 #include "app/common/setting_warnings.h"
 #include "app/common/text_file.h"
 #include "base/java_text.h"
@@ -197,6 +199,73 @@ Result<std::set<std::string>> resolve(const Sources& sources, std::vector<Entry>
     return provided;
 }
 
+constexpr std::string_view kHowToIgnoreVariables =
+    "to ignore such variables, set ottla.environment.enable=false";
+
+/// Whether `text` has the whole name, and not only a longer one that contains it.
+bool mentions_setting(std::string_view text, std::string_view name) {
+    const auto is_letter = [text](size_t at) {
+        return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+    };
+    for (size_t at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1)) {
+        const size_t end = at + name.size();
+        const bool continues = is_letter(end) || (is_letter(end + 1) && text[end] == '.');
+        if (!continues && (at == 0 || (!is_letter(at - 1) && text[at - 1] != '.'))) return true;
+    }
+    return false;
+}
+
+/// The usual order of sources holds for this setting too. `validate` reports an invalid value.
+bool uses_variables(const Sources& sources, const KeyValues& of_file, const KeyValues& overrides) {
+    Entries entries;
+    entries.add(of_file, Settings::Source::file, "");
+    if (const auto own = sources.environment.find("KAFKA_OTTLA_ENVIRONMENT_ENABLE");
+        own != sources.environment.end())
+        entries.set(setting::kOttlaEnvironmentEnable.name, own->second);
+    entries.add(overrides, Settings::Source::command_line, "");
+    return ascii_lower(entries.text(setting::kOttlaEnvironmentEnable.name)) != "false";
+}
+
+Status add_variables(const Sources& sources,
+                     const std::map<std::string, std::string>& environment,
+                     const KeyValues& of_file,
+                     Collected& collected) {
+    auto found = from_environment(environment, of_file);
+    if (!found && !sources.is_image)
+        found.error().detail += fmt::format(" ({})", kHowToIgnoreVariables);
+    TRY(EnvironmentSettings variables, std::move(found));
+    auto secrets = mounted_secrets(environment, sources.read_file);
+    if (!secrets && !sources.is_image && secrets.error().detail.starts_with("KAFKA_SSL_"))
+        secrets.error().detail += fmt::format(" ({})", kHowToIgnoreVariables);
+    TRY(const KeyValues mounted, std::move(secrets));
+    collected.entries.add(variables.values, Settings::Source::environment, "environment");
+    collected.entries.add(mounted, Settings::Source::environment, "mounted files");
+    collected.warnings = std::move(variables.warnings);
+    if (sources.is_image) return {};
+    collected.variables = std::move(variables.names);
+    for (const auto& [key, value] : mounted) collected.variables[key] = mounted_variable_of(key);
+    return {};
+}
+
+/// A variable that was meant for an application is easy to overlook beside a file.
+std::vector<std::string> variable_notes(const VariableNames& variables) {
+    std::vector<std::string> notes;
+    for (const auto& [key, variable] : variables) {
+        const Setting* const row = find_broker_setting(key);
+        if (!is_setting(key) || (row != nullptr && !row->honoured())) continue;
+        notes.push_back(fmt::format("the environment variable {} sets {}", variable, key));
+    }
+    return notes;
+}
+
+Result<Configured> validate_entries(Collected& collected) {
+    Collector collector(std::move(collected.warnings));
+    for (const Entry& entry : collected.entries.all) TRY_STATUS(collector.take(entry));
+    TRY_STATUS(collector.mark_sensitive(collected.provided));
+    TRY_STATUS(collector.check_quorum());
+    return std::move(collector).finish();
+}
+
 }  // namespace
 
 Result<std::pair<std::string, std::string>> parse_override(std::string_view text) {
@@ -208,32 +277,83 @@ Result<std::pair<std::string, std::string>> parse_override(std::string_view text
     return std::pair{std::string(text.substr(0, equals)), std::string(text.substr(equals + 1))};
 }
 
+SensitiveSettings Collected::sensitive() const {
+    std::vector<std::string> names =
+        split_list(entries.text(setting::kOttlaSensitiveSettings.name));
+    names.insert(names.end(), provided.begin(), provided.end());
+    return SensitiveSettings(std::move(names));
+}
+
 Result<Collected> collect(const Sources& sources) {
-    Entries entries;
+    Collected collected;
+    Entries& entries = collected.entries;
     KeyValues of_file;
     if (!sources.file_name.empty()) {
         TRY(of_file, read_file_text(sources));
         entries.add(of_file, Settings::Source::file, sources.file_name);
     }
-    TRY(EnvironmentSettings environment, from_environment(sources.environment, of_file));
-    entries.add(environment.values, Settings::Source::environment, "environment");
-    entries.add(sources.mounted, Settings::Source::environment, "mounted files");
+    KeyValues overrides;
     for (const std::string& text : sources.overrides) {
-        TRY(const auto pair, parse_override(text));
-        entries.add({pair}, Settings::Source::command_line, "--override");
+        TRY(auto pair, parse_override(text));
+        overrides.push_back(std::move(pair));
     }
+    std::map<std::string, std::string> environment = sources.environment;
+    if (!uses_variables(sources, of_file, overrides)) {
+        if (sources.is_image) {
+            return fail(ErrorCode::invalid_config,
+                        "ottla.environment.enable cannot be false in the container image, which "
+                        "is configured by its variables");
+        }
+        // Kafka's scripts pass KAFKA_OPTS to the broker everywhere, and it refers to the other three.
+        std::erase_if(environment, [](const auto& one) {
+            return one.first != "KAFKA_OPTS" && one.first != "HOME" && one.first != "USER" &&
+                   one.first != "PWD" && one.first != "KAFKA_OTTLA_ENVIRONMENT_ENABLE";
+        });
+    }
+    TRY_STATUS(add_variables(sources, environment, of_file, collected));
+    entries.add(overrides, Settings::Source::command_line, "--override");
+    for (const auto& [key, value] : overrides) collected.variables.erase(key);
     normalize_prefix(entries, setting::kRemoteLogStorageManagerImplPrefix);
     normalize_prefix(entries, setting::kRemoteLogMetadataManagerImplPrefix);
-    TRY(std::set<std::string> provided, resolve(sources, entries.all));
-    return Collected{std::move(entries), std::move(provided), std::move(environment.warnings)};
+    auto provided = resolve(sources, entries.all);
+    if (!provided) {
+        return std::unexpected(explain_configuration_error(
+            std::move(provided).error(), collected.sensitive(), collected.variables));
+    }
+    collected.provided = *std::move(provided);
+    if (!sources.file_name.empty()) collected.notes = variable_notes(collected.variables);
+    return collected;
 }
 
 Result<Configured> validate(Collected collected) {
-    Collector collector(std::move(collected.warnings));
-    for (const Entry& entry : collected.entries.all) TRY_STATUS(collector.take(entry));
-    TRY_STATUS(collector.mark_sensitive(std::move(collected.provided)));
-    TRY_STATUS(collector.check_quorum());
-    return std::move(collector).finish();
+    Result<Configured> configured = validate_entries(collected);
+    if (!configured) {
+        return std::unexpected(explain_configuration_error(
+            std::move(configured).error(), collected.sensitive(), collected.variables));
+    }
+    configured->variables = std::move(collected.variables);
+    configured->notes = std::move(collected.notes);
+    return configured;
+}
+
+Error explain_configuration_error(Error error,
+                                  const SensitiveSettings& sensitive,
+                                  const VariableNames& variables) {
+    error.detail = sensitive.scrubbed(error.detail);
+    std::vector<std::string> origins;
+    for (const auto& [key, variable] : variables) {
+        // The error for a listener's setting may have only the general name.
+        const Setting* const general = find_listener_setting(key);
+        const bool is_mentioned =
+            mentions_setting(error.detail, key) ||
+            (general != nullptr && mentions_setting(error.detail, general->name));
+        if (is_mentioned && (is_setting(key) || key == "zookeeper.connect") &&
+            variable != "KAFKA_OPTS")
+            origins.push_back(fmt::format("{} comes from the variable {}", key, variable));
+    }
+    if (!origins.empty())
+        error.detail += fmt::format(" ({}; {})", fmt::join(origins, ", "), kHowToIgnoreVariables);
+    return error;
 }
 
 Result<Configured> configure(const Sources& sources) {

@@ -18,6 +18,7 @@
 
 #include "app/common/setting_entries.h"
 #include "base/properties.h"
+#include "base/sensitive_settings.h"
 #include "ottla/result.h"
 #include "ottla/settings.h"
 
@@ -29,6 +30,9 @@ Result<KeyValues> parse_yaml(const std::string& bytes);
 /// "key=value"; invalid_argument otherwise.
 Result<std::pair<std::string, std::string>> parse_override(std::string_view text);
 
+/// The environment variable that gives a setting its value, by the setting's name.
+using VariableNames = std::map<std::string, std::string>;
+
 struct Configured {
     Settings settings;
     std::vector<std::string> warnings;
@@ -36,10 +40,12 @@ struct Configured {
     std::vector<std::string> without_effect;
     /// Settings that this version does not honour yet, where they ask for something else than the default.
     std::vector<std::string> not_yet;
-    /// What the container image has decided, for the log.
+    /// For the log: what the container image has decided, or the variables that override a file.
     std::vector<std::string> notes;
     /// The entries ottla.mirror.*, for daemon/mirror_sources.h.
     KeyValues of_mirrors{};
+    /// It is empty in the container image, where variables are the usual source.
+    VariableNames variables{};
 };
 
 /// What the sources say, in order of strength. `file_name` is for messages; empty without a file,
@@ -50,9 +56,8 @@ struct Sources {
     std::string file_name;
     std::string file_text;
     std::map<std::string, std::string> environment;
-    /// What files say that the environment names (mounted_secrets.h).
-    KeyValues mounted;
     std::vector<std::string> overrides;
+    bool is_image = false;
 };
 Result<Configured> configure(const Sources& sources);
 
@@ -62,8 +67,18 @@ struct Collected {
     /// Keys whose values came from config providers, and are therefore sensitive.
     std::set<std::string> provided;
     std::vector<std::string> warnings;
+    VariableNames variables{};
+    std::vector<std::string> notes{};
+
+    [[nodiscard]] SensitiveSettings sensitive() const;
 };
 Result<Collected> collect(const Sources& sources);
 Result<Configured> validate(Collected collected);
+
+/// An error about the configuration, as it is shown: without secrets, and with the variables behind the settings that
+/// it mentions.
+Error explain_configuration_error(Error error,
+                                  const SensitiveSettings& sensitive,
+                                  const VariableNames& variables);
 
 }  // namespace ottla::app

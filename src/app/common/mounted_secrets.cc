@@ -119,6 +119,12 @@ void adopt_krb5_conf() {
     if (!file.empty()) setenv("KRB5_CONFIG", file.c_str(), 1);
 }
 
+std::string_view mounted_variable_of(std::string_view setting) {
+    const auto* const found = std::ranges::find(kVariables, setting, &SecretVariable::setting);
+    if (found != std::end(kVariables)) return found->name;
+    return setting == "ottla.first.users" ? "RP_BOOTSTRAP_USER" : "KAFKA_OPTS";
+}
+
 bool names_mounted_secret(std::string_view variable) {
     return std::ranges::find(kVariables, variable, &SecretVariable::name) != std::end(kVariables);
 }
@@ -131,7 +137,9 @@ Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& envi
         if (name.empty()) continue;
         std::string value = std::string(kFolder) + name;
         if (variable.is_password) {
-            TRY(const std::string content, read(value));
+            auto file = read(value);
+            if (!file) file.error().detail.insert(0, fmt::format("{}: ", variable.name));
+            TRY(const std::string content, std::move(file));
             value = without_line_end(std::string(without_byte_order_mark(content)));
         }
         values.emplace_back(variable.setting, std::move(value));

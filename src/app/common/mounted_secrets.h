@@ -18,7 +18,10 @@ namespace ottla::app {
 
 /// `read` gives the content of a file: Result<std::string>(const std::string& name). Its errors are handed on.
 using ReadFile = Result<std::string> (*)(const std::string& name);
-Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& environment, ReadFile read);
+Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& environment,
+                                  ReadFile read);
+/// The variable behind a setting that `mounted_secrets` has returned.
+std::string_view mounted_variable_of(std::string_view setting);
 /// Whether a variable is one of them, and no setting by itself.
 bool names_mounted_secret(std::string_view variable);
 
@@ -26,7 +29,8 @@ bool names_mounted_secret(std::string_view variable);
 std::string java_property(std::string_view options, std::string_view name);
 /// The text of the JAAS file that KAFKA_OPTS names; empty without one. As in Java, `${NAME}` in a value stands for the
 /// system property -DNAME, and is an error without one.
-Result<std::string> read_jaas_file(const std::map<std::string, std::string>& environment, ReadFile read);
+Result<std::string> read_jaas_file(const std::map<std::string, std::string>& environment,
+                                   ReadFile read);
 /// Points the Kerberos library to the file that KAFKA_OPTS names. Call it before any thread starts.
 void adopt_krb5_conf();
 

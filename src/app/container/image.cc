@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "app/common/environment.h"
-#include "app/common/mounted_secrets.h"
 #include "app/container/draft.h"
 #include "node/partitions/initial_topics.h"
 
@@ -152,7 +151,7 @@ Result<ImageConfig> configure_image(Sources sources, const Host& host) {
     TRY(const Variables variables, read_variables(std::move(sources.environment), host));
     sources.environment = variables.settings;
     TRY_STATUS(read_files(sources, variables, host));
-    TRY(sources.mounted, mounted_secrets(sources.environment, sources.read_file));
+    sources.is_image = true;
     TRY(Collected collected, collect(sources));
     Draft draft{.entries = collected.entries, .variables = variables, .host = host};
     TRY(auto directories, apply_rules(draft, sources.file_name));

@@ -11,9 +11,9 @@
 
 #include "app/daemon/log_floods.h"
 #include "app/daemon/log_queue.h"
-#include "base/java_text.h"
 #include "base/json_writer.h"
 #include "base/printable.h"
+#include "base/sensitive_settings.h"
 #include "base/settings/admin.h"
 #include "io/io_threads.h"
 
@@ -30,9 +30,10 @@ class ConsoleLog final : public ServerLog {
 public:
     explicit ConsoleLog(const Settings& settings)
         : is_json_(settings.text(setting::kOttlaLogFormat) == "json"),
+          sensitive_(settings),
           queue_(is_json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})"
                           : "%Y-%m-%dT%H:%M:%S.%eZ %L %v") {
-        const std::string level = ascii_lower(settings.text(setting::kOttlaLogLevel));
+        const std::string level = settings.text(setting::kOttlaLogLevel);
         threshold_ =
             static_cast<LogLevel>(std::ranges::find(kLevelNames, level) - kLevelNames.begin());
         summing_up_ = io::start_thread("ottla-floods", io::ThreadKind::bulk,
@@ -44,7 +45,7 @@ public:
         put_all(floods_.end());
     }
     void write(LogLevel level, std::string_view line) override {
-        const std::string text = printable(line);
+        const std::string text = printable(sensitive_.scrubbed(line));
         const std::scoped_lock lock(mutex_);
         if (level < threshold_) return;
         const bool was_any = floods_.is_any();
@@ -107,10 +108,11 @@ private:
     }
 
     const bool is_json_;
+    const SensitiveSettings sensitive_;
     LogQueue queue_;
     mutable std::mutex mutex_;
     std::condition_variable_any flood_began_;
-    LogFloods floods_;                       ///< under mutex_
+    LogFloods floods_;                     ///< under mutex_
     LogLevel threshold_ = LogLevel::info;  ///< under mutex_
     uint64_t drops_ = 0;                   ///< under mutex_
     uint64_t reported_drops_ = 0;          ///< under mutex_

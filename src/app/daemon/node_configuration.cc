@@ -2,7 +2,6 @@
 #include "app/daemon/node_configuration.h"
 
 #include "app/common/environment.h"
-#include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/container/this_container.h"
 #include "app/daemon/machine_name.h"
@@ -25,7 +24,6 @@ Result<Configured> read_node_configuration(std::string file,
     if (!sources.file_name.empty()) {
         TRY(sources.file_text, read_file_up_to(sources.file_name, kMaxSettingsFile));
     }
-    TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
     return configure(sources);
 }
 

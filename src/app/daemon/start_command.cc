@@ -106,7 +106,10 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
 }
 
 /// Returns the exit code. A JSON log has no lines of another format.
-int fail_start(const Error& why, const Settings& settings, ServerLog& log) {
+int fail_start(const Error& error, const Configured& configured, ServerLog& log) {
+    const Settings& settings = configured.settings;
+    const Error why =
+        explain_configuration_error(error, SensitiveSettings(settings), configured.variables);
     if (settings.text(setting::kOttlaLogFormat) != "json" && log.flush()) return complain(why);
     log.write(LogLevel::error, "failed to start: " + why.detail);
     return why.code == ErrorCode::invalid_argument ? 2 : 1;
@@ -139,7 +142,7 @@ Task<> watch_failure(Broker& broker, Ending& ending) {
 Task<int> run_broker(io::Backend& backend,
                      Broker& broker,
                      ServerLog& log,
-                     const Settings& settings,
+                     const Configured& configured,
                      std::optional<std::string> when_ready) {
     Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
     Ending ending(runtime);
@@ -167,7 +170,7 @@ Task<int> run_broker(io::Backend& backend,
         co_await runtime.yield();
         if (!ending.asked) co_return kRestart;
     }
-    if (!started && !ending.asked) co_return fail_start(started.error(), settings, log);
+    if (!started && !ending.asked) co_return fail_start(started.error(), configured, log);
     if (ending.failure || !stopped) co_return 1;
     log.conclude("shutdown complete");
     co_return 0;
@@ -225,13 +228,13 @@ int run_node(const Configured& configured,
     AwsAuth external_auth(backend);
     parts.external_auth = &external_auth;
     const auto stores = open_broker_stores(backend, parts.settings);
-    if (!stores) return fail_start(stores.error(), configured.settings, log);
+    if (!stores) return fail_start(stores.error(), configured, log);
     for (const auto& store : *stores) parts.object_stores.push_back(store.get());
     auto broker = make_broker(std::move(parts));
-    if (!broker) return fail_start(broker.error(), configured.settings, log);
+    if (!broker) return fail_start(broker.error(), configured, log);
     warn_of_settings_without_effect(configured, log);
     if (as_image && !when_ready) when_ready = container::ready_line((*broker)->id().value());
-    auto node = run_broker(backend, **broker, log, configured.settings, when_ready);
+    auto node = run_broker(backend, **broker, log, configured, when_ready);
     Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
     return backend.run(with_heap_trimming(runtime, allowed, std::move(node)));
 }
@@ -254,10 +257,10 @@ int start_command(Arguments arguments) {
     for (const std::string& note : configured->notes) log->write(LogLevel::info, note);
 
     const Status limited = limit_open_files(configured->settings);
-    if (!limited) return fail_start(limited.error(), configured->settings, *log);
+    if (!limited) return fail_start(limited.error(), *configured, *log);
     const uint32_t shards = shard_count(configured->settings);
     const Status usable = check_host(configured->settings, shards);
-    if (!usable) return fail_start(usable.error(), configured->settings, *log);
+    if (!usable) return fail_start(usable.error(), *configured, *log);
     io::ThreadBudget::of_process().set_limit(io::startable_threads(),
                                              io::essential_threads(shards));
     int code = kRestart;

@@ -71,9 +71,11 @@ Result<GroupChoice> take_groups(Arguments& arguments, GroupKind kind) {
     return choice;
 }
 
-Task<Result<std::vector<client::ListedGroup>>> groups_of_kind(Session session, GroupKind kind) {
+Task<Result<std::vector<client::ListedGroup>>> groups_of_kind(Session session,
+                                                              GroupKind kind,
+                                                              Status* completeness = nullptr) {
     client::Groups groups(session.client);
-    CO_TRY(auto listed, co_await groups.list(session.deadline()));
+    CO_TRY(auto listed, co_await groups.list(session.deadline(), completeness));
     std::erase_if(listed, [kind](const auto& group) {
         return kind == GroupKind::consumer ? !group.is_of_consumers()
                                            : group.type != kind_name(kind);
@@ -117,7 +119,8 @@ public:
     Task<Status> run(Session session) override {
         CO_TRY_STATUS(check("--state", states, states_of(kind)));
         CO_TRY_STATUS(check("--type", types, "Classic, Consumer"));
-        CO_TRY(const auto listed, co_await groups_of_kind(session, kind));
+        Status completeness;
+        CO_TRY(const auto listed, co_await groups_of_kind(session, kind, &completeness));
         std::vector<Line> lines{{"GROUP"}};
         if (types) lines.front().emplace_back("TYPE");
         if (states) lines.front().emplace_back("STATE");
@@ -129,7 +132,7 @@ public:
         }
         if (!types && !states) lines.erase(lines.begin());
         print_lines(lines);
-        co_return Status{};
+        co_return completeness;
     }
 
 private:

@@ -28,7 +28,8 @@ public:
 
     Task<Status> run(Session session) override {
         client::Groups groups(session.client);
-        CO_TRY(const auto listed, co_await groups.list(session.deadline()));
+        Status completeness;
+        CO_TRY(const auto listed, co_await groups.list(session.deadline(), &completeness));
         Table rows{{"GROUP", "TYPE", "PROTOCOL"}};
         size_t width = 20;
         for (const client::ListedGroup& group : listed) {
@@ -44,7 +45,7 @@ public:
         }
         for (const auto& row : rows)
             print(fmt::format("{1:<{0}} {2:<{0}} {3:<{0}}\n", width, row[0], row[1], row[2]));
-        co_return Status();
+        co_return completeness;
     }
 };
 
@@ -76,7 +77,9 @@ public:
 
     Task<Status> run(Session session) override {
         client::Transactions transactions(session.client);
-        CO_TRY(auto listed, co_await transactions.list_matching(request, session.deadline()));
+        Status completeness;
+        CO_TRY(auto listed,
+               co_await transactions.list_matching(request, session.deadline(), &completeness));
         std::ranges::sort(listed, {},
                           [](const auto& one) { return std::tie(one.coordinator, one.id); });
         Table rows{{"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}};
@@ -85,7 +88,7 @@ public:
                             one.state});
         }
         print(tabbed_table(rows));
-        co_return Status();
+        co_return completeness;
     }
 };
 
@@ -191,8 +194,9 @@ public:
         }
         if (partitions.empty()) notice("warning: no partition matches, so nothing was checked");
         client::Transactions transactions(session.client);
-        CO_TRY(const auto hanging,
-               co_await transactions.hanging_in(std::move(partitions), session.deadline()));
+        Status completeness;
+        CO_TRY(const auto hanging, co_await transactions.hanging_in(
+                                       std::move(partitions), session.deadline(), &completeness));
         Table rows{{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch",
                     "StartOffset", "LastTimestamp", "Duration(min)"}};
         for (const auto& [partition, one] : hanging) {
@@ -206,7 +210,7 @@ public:
                             to_string(minutes)});
         }
         print(tabbed_table(rows));
-        co_return Status();
+        co_return completeness;
     }
 };
 

@@ -34,7 +34,7 @@ constexpr Setting kAdminRows[] = {
      "of listener.name.https.ssl.* or else ssl.*; empty disables it."},
     {kOttlaLogFormat, string, "text", "text|json", kStatic,
      "The format of the server log on standard error: text, or one JSON object per line."},
-    {kOttlaLogLevel, string, "info", "debug|info|warn|error|DEBUG|INFO|WARN|ERROR", kStatic,
+    {kOttlaLogLevel, string, "info", "debug|info|warn|error", kStatic,
      "The lowest level of the lines in the server log. The lines with the version, readiness and a "
      "clean stop are always written."},
     {kOttlaMetricsMaxPartitions, int32, "2000", "0..100000", kStatic,

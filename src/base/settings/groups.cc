@@ -103,6 +103,9 @@ constexpr Setting kGroupsRows[] = {
      "waits up to 5 seconds for more."},
     {kOffsetsTopicSegmentBytes, int32, "104857600", "1..", kStatic,
      "The segment.bytes with which __consumer_offsets is created."},
+    {kOttlaCoordinatorSkipRecords, list, "", "", kDynamic,
+     "Malformed records that the coordinators of groups, transactions and share groups skip when "
+     "they load, as TOPIC-PARTITION:OFFSET. A record that is valid is never skipped."},
 };
 
 }  // namespace

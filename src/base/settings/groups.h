@@ -41,5 +41,6 @@ inline constexpr NumberKey kOffsetsTopicCompressionCodec{"offsets.topic.compress
 inline constexpr NumberKey kOffsetsTopicNumPartitions{"offsets.topic.num.partitions"};
 inline constexpr NumberKey kOffsetsTopicReplicationFactor{"offsets.topic.replication.factor"};
 inline constexpr NumberKey kOffsetsTopicSegmentBytes{"offsets.topic.segment.bytes"};
+inline constexpr ListKey kOttlaCoordinatorSkipRecords{"ottla.coordinator.skip.records"};
 
 }  // namespace ottla::setting

@@ -45,6 +45,9 @@ constexpr Setting kProcessRows[] = {
     {kOttlaCoreDumps, boolean, "false", "", kStatic,
      "Whether a crash may write a core dump, which contains the passwords, keys and records that "
      "were in memory."},
+    {kOttlaEnvironmentEnable, boolean, "true", "", kStatic,
+     "Whether KAFKA_* variables, CLUSTER_ID and RP_BOOTSTRAP_USER are settings. KAFKA_OPTS and "
+     "config.providers apply in any case. It cannot be false in the container image."},
     {kOttlaMemoryBytes, int64, "0", "0..", kStatic,
      "The memory for buffers: a quarter each for recently written records, requests and responses, "
      "and 1/32 for the indexes of closed segments. 0 uses half of the machine's or cgroup's "

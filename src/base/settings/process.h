@@ -11,6 +11,7 @@ inline constexpr NumberKey kBrokerId{"broker.id"};
 inline constexpr TextKey kBrokerRack{"broker.rack"};
 inline constexpr NumberKey kNodeId{"node.id"};
 inline constexpr FlagKey kOttlaCoreDumps{"ottla.core.dumps"};
+inline constexpr FlagKey kOttlaEnvironmentEnable{"ottla.environment.enable"};
 inline constexpr NumberKey kOttlaMemoryBytes{"ottla.memory.bytes"};
 inline constexpr NumberKey kOttlaOpenFiles{"ottla.open.files"};
 inline constexpr NumberKey kOttlaShardTimeoutMs{"ottla.shard.timeout.ms"};

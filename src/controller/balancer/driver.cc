@@ -126,7 +126,11 @@ Task<> BalancerDriver::propose(Balancer& balancer, LeaderEpoch epoch, BrokerId r
                                        : balancer.remove(removed, runtime_.now());
         return std::move(static_cast<controller::Changes&>(effects));
     };
-    const Status proposed = co_await proposer_.propose_atomically(decide, epoch);
+    const std::string cause =
+        removed == kNoBroker
+            ? "the balancer"
+            : fmt::format("the balancer has decommissioned broker {}", removed.value());
+    const Status proposed = co_await proposer_.propose_atomically(decide, epoch, cause);
     if (!proposed) co_return;
     if (started_ != nullptr) started_->add(effects.started);
     for (const std::string& line : effects.log_lines) log(LogLevel::info, line);

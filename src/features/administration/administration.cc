@@ -12,9 +12,15 @@ namespace {
 constexpr ApiHandler kDiscoveryApis[] = {
     // Alone: behind a produce that waits for a dead follower its answer would be out of date when it is sent.
     row<handle_metadata>(
-        0, 13, Flow::alone, {security::Operation::describe, security::ResourceType::topic}),
+        0,
+        13,
+        Flow::alone,
+        kHandlerChecks<security::Operation::describe, security::ResourceType::topic>),
     row<handle_find_coordinator>(
-        0, 6, Flow::pipelined, {security::Operation::describe, security::ResourceType::any}),
+        0,
+        6,
+        Flow::pipelined,
+        kHandlerChecks<security::Operation::describe, security::ResourceType::any>),
 };
 
 }  // namespace

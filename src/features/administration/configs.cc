@@ -10,7 +10,7 @@
 #include "base/mirror_settings.h"
 #include "base/printable.h"
 #include "base/resource_settings.h"
-#include "base/settings/access.h"
+#include "base/sensitive_settings.h"
 #include "base/settings/replication.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
@@ -70,11 +70,14 @@ std::vector<std::string_view> fallbacks(std::string_view name) {
     return {name};
 }
 
-/// Nothing where it may hold a secret although it is no password: a URL from config.providers.
-std::optional<std::string> shown_value(const Settings& configured, std::string_view name) {
-    const std::vector<std::string> hidden = configured.list(setting::kOttlaSensitiveSettings);
-    if (std::ranges::find(hidden, name) != hidden.end()) return std::nullopt;
-    return configured.find(name);
+/// A value with any secret part is left out entirely, because a tool would write a masked one back.
+std::optional<std::string> shown_value(const Context& context,
+                                       std::string_view name,
+                                       std::optional<std::string> value) {
+    const SensitiveSettings sensitive(context.services().metadata.effective().configured());
+    if (value && (sensitive.is_secret(name) || sensitive.shown(name, *value) != *value))
+        return std::nullopt;
+    return value;
 }
 
 /// A broker setting's synonyms as Kafka lists them: by source, within it by name. What stands
@@ -89,14 +92,17 @@ std::vector<Synonym> broker_setting_synonyms(const Context& context, std::string
         const metadata::ConfigValues& values = effective.dynamic(scope);
         for (const std::string_view each : names) {
             const auto found = values.find(each);
-            if (found != values.end()) synonyms.push_back({found->first, found->second, source});
+            if (found != values.end())
+                synonyms.push_back(
+                    {found->first, shown_value(context, each, found->second), source});
         }
     };
     add_dynamic(metadata::Scope::this_broker, kFromBroker);
     add_dynamic(metadata::Scope::all_brokers, kFromAllBrokers);
     for (const std::string_view each : names) {
         if (!settings.is_set(each)) continue;
-        synonyms.push_back({std::string(each), shown_value(settings, each), kFromFile});
+        synonyms.push_back(
+            {std::string(each), shown_value(context, each, settings.find(each)), kFromFile});
     }
     for (const std::string_view each : names) {
         const Setting* row = find_broker_setting(each);
@@ -202,7 +208,8 @@ void describe_all_brokers(const Context& context,
         const Setting* setting = find_broker_setting(name);
         if (!is_wanted(resource, name)) continue;
         ConfigAnswer& config = answer.configs.emplace_back();
-        config.value = value;
+        config.value = shown_value(context, name, value);
+        config.is_sensitive = !config.value;
         finish_config(config, *setting, request, {{name, value, kFromAllBrokers}});
     }
 }
@@ -251,7 +258,8 @@ void describe_broker(const Context& context,
         std::ranges::move(broker_setting_synonyms(context, setting->name),
                           std::back_inserter(synonyms));
         ConfigAnswer& config = answer.configs.emplace_back();
-        config.value = value;
+        config.value = shown_value(context, name, value);
+        config.is_sensitive = !config.value;
         finish_config(config, *setting, request, std::move(synonyms));
         config.name = name;
     }

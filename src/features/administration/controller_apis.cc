@@ -14,8 +14,10 @@ namespace ottla::server {
 
 namespace {
 
-constexpr security::Permission kClusterAction{security::Operation::cluster_action,
-                                              security::ResourceType::cluster};
+constexpr RowPermission kClusterAction =
+    kHandlerChecks<security::Operation::cluster_action, security::ResourceType::cluster>;
+constexpr RowPermission kAlterCluster =
+    kHandlerChecks<security::Operation::alter, security::ResourceType::cluster>;
 
 /// A request that a broker or a controller sends for itself.
 template <class Request>
@@ -29,15 +31,9 @@ template <class Request>
 constexpr ApiHandler quorum_row(int16_t min_version,
                                 int16_t max_version,
                                 Flow flow = Flow::pipelined,
-                                security::Operation needs = security::Operation::cluster_action) {
-    return {Request::kApiKey,
-            min_version,
-            max_version,
-            min_version,
-            flow,
-            {needs, security::ResourceType::cluster},
-            pass_to_quorum<Request>,
-            Listeners::controller};
+                                RowPermission needs = kClusterAction) {
+    return {Request::kApiKey,        min_version,          max_version, min_version, flow, needs,
+            pass_to_quorum<Request>, Listeners::controller};
 }
 
 }  // namespace
@@ -51,9 +47,10 @@ std::span<const ApiHandler> controller_apis() {
         {protocol::ApiKey::envelope, 0, 0, 0, Flow::pipelined, kClusterAction, serve_envelope,
          Listeners::controller},
         quorum_row<protocol::FetchSnapshotRequest>(0, 1),
-        row<handle_describe_cluster>(0, 2, Flow::pipelined,
-                                     {security::Operation::alter, security::ResourceType::cluster},
-                                     Listeners::controller),
+        row<handle_describe_cluster>(
+            0, 2, Flow::pipelined,
+            kTableChecks<security::Operation::alter, security::ResourceType::cluster>,
+            Listeners::controller),
         node_row<protocol::AlterPartitionRequest>(2, 3),
         node_row<protocol::BrokerRegistrationRequest>(0, 4),
         {protocol::ApiKey::broker_heartbeat, 0, 2, 0, Flow::pipelined, kClusterAction,
@@ -61,10 +58,8 @@ std::span<const ApiHandler> controller_apis() {
         node_row<protocol::AllocateProducerIdsRequest>(0, 0),
         node_row<protocol::ControllerRegistrationRequest>(0, 0),
         node_row<protocol::AssignReplicasToDirsRequest>(0, 0),
-        quorum_row<protocol::AddRaftVoterRequest>(0, 1, Flow::pipelined,
-                                                  security::Operation::alter),
-        quorum_row<protocol::RemoveRaftVoterRequest>(0, 0, Flow::pipelined,
-                                                     security::Operation::alter),
+        quorum_row<protocol::AddRaftVoterRequest>(0, 1, Flow::pipelined, kAlterCluster),
+        quorum_row<protocol::RemoveRaftVoterRequest>(0, 0, Flow::pipelined, kAlterCluster),
         quorum_row<protocol::UpdateRaftVoterRequest>(0, 0),
     };
     return kRows;

@@ -109,7 +109,8 @@ Task<Answer> serve_broker_heartbeat(Context context, Buffer body) {
 }
 
 Task<Answer> serve_envelope(Context context, Buffer body) {
-    auto answering = handle<answer_envelope>(context, std::move(body));
+    using Check = TableChecks<security::Operation::cluster_action, security::ResourceType::cluster>;
+    auto answering = handle<answer_envelope, Check>(context, std::move(body));
     co_return co_await std::move(answering);
 }
 

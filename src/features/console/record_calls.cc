@@ -19,6 +19,7 @@
 #include "ottla/workers.h"
 #include "records/records.h"
 #include "shard/partition_table.h"
+#include "shard/topic_client.h"
 
 namespace ottla::console {
 
@@ -310,24 +311,29 @@ void RecordScan::write_record(const BatchView& batch,
     out.close(']').close('}');
 }
 
-/// The time of the batch at that offset. A transaction marker at the end of the log has none: it is not consumed.
-Task<WallTime> timestamp_at(const broker::PartitionTable& partitions,
-                            broker::PartitionKey key,
-                            Offset offset) {
-    replication::Partition* const partition = partitions.find(key);
-    if (partition == nullptr) co_return kNoTimestamp;
-    auto reading = partition->fetch({.from = std::max(offset, partition->log().log_start()),
-                                     .max_bytes = 1,
-                                     .at_least_one = true,
-                                     .from_any = true,
-                                     .use = storage::ReadUse::internal});
-    const auto result = co_await std::move(reading);
-    const Buffer bytes = result.records.flatten();
-    const Result<BatchView> batch = parse_batch(bytes.span());
-    if (!batch || (batch->is_control() && !result.has_more)) co_return kNoTimestamp;
+struct UnreadTime {
+    WallTime timestamp = kNoTimestamp;
+    /// It is "found", "undecided", "none" or "unknown"; see client::FirstUnread.
+    std::string_view state = "unknown";
+};
+
+/// Returns the time of the first batch from that offset on that counts as lag.
+Task<UnreadTime> timestamp_at(const broker::PartitionTable& partitions,
+                              broker::PartitionKey key,
+                              Offset offset) {
+    using enum client::FirstUnread::State;
+    constexpr int kMaxReads = 16;
+    const auto read = [&](client::PartitionRead one) {
+        return broker::read_local_replica(partitions, key, one);
+    };
+    const auto first = co_await client::find_first_unread(read, offset, kMaxReads);
+    if (!first || first->state == unfinished) co_return UnreadTime();
+    if (first->state == none) co_return UnreadTime{kNoTimestamp, "none"};
+    const BatchView batch(first->batch.span());
     const bool has_first =
-        batch->timestamp_type() == TimestampType::create_time && !batch->delete_horizon();
-    co_return has_first ? batch->base_timestamp() : batch->max_timestamp();
+        batch.timestamp_type() == TimestampType::create_time && !batch.delete_horizon();
+    co_return UnreadTime{has_first ? batch.base_timestamp() : batch.max_timestamp(),
+                         first->state == found ? "found" : "undecided"};
 }
 
 Result<std::span<const Json>> ranges_in(const Json& params) {
@@ -387,9 +393,10 @@ JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
         .number(caller.runtime().wall_time().value())
         .key("timestamps")
         .open('[');
+    std::vector<std::string> states;
     for (const Json& entry : wanted) {
         const Result<metadata::TopicPtr> topic = caller.topic_in(entry);
-        WallTime time = kNoTimestamp;
+        UnreadTime time;
         if (topic) {
             const broker::PartitionKey key{(*topic)->id, PartitionIndex{partition_in(entry)}};
             const auto work =
@@ -399,9 +406,10 @@ JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
             time = co_await caller.frontend().on(caller.services().router.owner_of(key), work);
             co_await caller.runtime().yield();
         }
-        out.number(time.value());
+        out.number(time.timestamp.value());
+        states.emplace_back(time.state);
     }
-    co_return out.close(']').close('}').take();
+    co_return out.close(']').key("states").list(states).close('}').take();
 }
 
 }  // namespace ottla::console

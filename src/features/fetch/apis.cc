@@ -11,17 +11,12 @@ std::span<const ApiHandler> fetch_apis() {
     using security::ResourceType;
 
     static constexpr ApiHandler kRows[] = {
-        {protocol::ApiKey::fetch,
-         4,
-         18,
-         4,
-         Flow::one_at_a_time,
-         {Operation::read, ResourceType::topic},
-         serve_fetch},
+        {protocol::ApiKey::fetch, 4, 18, 4, Flow::one_at_a_time,
+         kHandlerChecks<Operation::read, ResourceType::topic>, serve_fetch},
         row<handle_list_offsets>(1, 11, Flow::pipelined,
-                                 {Operation::describe, ResourceType::topic}),
-        row<handle_offset_for_leader_epoch>(2, 4, Flow::pipelined,
-                                            {Operation::describe, ResourceType::topic}),
+                                 kHandlerChecks<Operation::describe, ResourceType::topic>),
+        row<handle_offset_for_leader_epoch>(
+            2, 4, Flow::pipelined, kHandlerChecks<Operation::describe, ResourceType::topic>),
     };
     return kRows;
 }

@@ -356,7 +356,11 @@ Task<Status> Source::read_groups_of(Endpoint broker,
                                  : read_offsets(broker, one.group_id, requires_stable),
                              one.group_id, into);
     };
-    co_return co_await fan_out(runtime_, listed.groups.size(), kPipelined, read);
+    CO_TRY_STATUS(co_await fan_out(runtime_, listed.groups.size(), kPipelined, read));
+    if (listed.ottla_failed_partitions.empty()) co_return Status();
+    co_return fail(ErrorCode::coordinator_not_available,
+                   fmt::format("the source's coordinator of __consumer_offsets-{} cannot load",
+                               listed.ottla_failed_partitions.front()));
 }
 
 Task<SourceGroups> Source::groups(const SourceMetadata& cluster,

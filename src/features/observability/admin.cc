@@ -409,7 +409,7 @@ Task<http::Response> Admin::metrics(http::Request request) {
         co_await write_topic_metrics(monitor_.frontend(), series, out);
         co_await write_short_isrs(runtime_, shards, series);
     }
-    if (node_.is_broker) co_await add_coordinator_metrics(monitor_, out);
+    if (node_.is_broker) co_await add_coordinator_metrics(monitor_, node, out);
     co_await write_client_series(runtime_, monitor_.client_metrics(), series);
     std::vector<broker::GroupPosition> positions = co_await write_group_metrics(monitor_, series);
     broker::QueueBacklogs queues = co_await queues_.measure(positions);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/coordinator_topics.h"
+
 namespace ottla::admin {
 
 namespace {
@@ -35,7 +37,16 @@ void add_group_states(Exposition& out) {
 
 }  // namespace
 
-Task<> add_coordinator_metrics(ShardMonitor& monitor, Exposition& out) {
+Task<> add_coordinator_metrics(ShardMonitor& monitor,
+                               const health::NodeState& node,
+                               Exposition& out) {
+    for (const CoordinatorTopic& topic : kCoordinatorTopics) {
+        const auto is_own = [&topic](const auto& one) { return one.partition.topic == topic.name; };
+        out.gauge("ottla_failed_coordinators",
+                  "Partitions that this node leads whose coordinator cannot load.",
+                  static_cast<double>(std::ranges::count_if(node.failed_coordinators, is_own)),
+                  label("state_topic", topic.name));
+    }
     add_group_states(out);
     Duration oldest_age{};
     for (uint32_t index = 0; index < monitor.router().count(); ++index) {

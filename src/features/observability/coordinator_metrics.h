@@ -4,9 +4,12 @@
 
 #include "features/observability/exposition.h"
 #include "features/observability/shard_view.h"
+#include "health/node.h"
 
 namespace ottla::admin {
 
-Task<> add_coordinator_metrics(ShardMonitor& monitor, Exposition& out);
+Task<> add_coordinator_metrics(ShardMonitor& monitor,
+                               const health::NodeState& node,
+                               Exposition& out);
 
 }  // namespace ottla::admin

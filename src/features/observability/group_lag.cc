@@ -16,6 +16,10 @@ namespace ottla::admin {
 namespace {
 
 constexpr size_t kConcurrentTimestampReads = 4;
+/// The next scrape continues the search through a larger aborted transaction.
+constexpr int kMaxReadsPerPosition = 32;
+/// Busy groups are always a few records behind, which is not worth a read.
+constexpr Duration kMinExaminedAge = std::chrono::seconds(1);
 /// A read may take a megabyte from a disk or the remote store. With this pause, all together take at most 32 MB/s.
 constexpr std::chrono::nanoseconds kPausePerByte{125};
 /// The shard does nothing else while it decompresses and walks a batch.
@@ -44,12 +48,17 @@ FoundTimestamp timestamp_at(const BatchView& batch, Offset offset, Codecs& codec
     return {found && *found ? (*found)->timestamp : batch.max_timestamp(), plain->size()};
 }
 
-/// Of one partition, whose oldest unread record is at `oldest`. `queue` is null unless the group is one.
+/// Of one partition. `queue` is null unless the group is one.
 void add_age(Lag& lag,
              const EndHistory& history,
-             Offset oldest,
+             UnreadOffsets::Known first,
              const broker::QueueBacklog* queue,
              Instant now) {
+    if (first.state == UnreadOffsets::State::unfinished) {
+        lag.has_unobserved = lag.has_undated = true;
+        return;
+    }
+    const Offset oldest = first.offset;
     Duration age = history.age(now, oldest);
     const bool is_examined = queue != nullptr && queue->unexamined == 0;
     if (is_examined && std::chrono::milliseconds(queue->late_ms) <= age) {
@@ -90,7 +99,8 @@ Task<std::vector<GroupLag::UndatedRecord>> GroupLag::find_undated(
         const auto range = ends.find(keys[i]);
         if (range == ends.end()) continue;
         const Offset offset = std::max(positions[i].committed, range->second.start);
-        if (offset < range->second.end && histories_[keys[i]].needs_timestamp(offset))
+        PartitionHistory& history = histories_[keys[i]];
+        if (history.unread.at(offset).offset < range->second.end && needs_read(history, offset))
             undated.push_back({keys[i], offset});
     }
     co_return undated;
@@ -110,30 +120,52 @@ Task<> GroupLag::read_timestamps(std::vector<UndatedRecord> records) {
     read_.notify_all();
 }
 
+bool GroupLag::needs_read(PartitionHistory& history, Offset position) const {
+    const auto [state, offset] = history.unread.at(position);
+    if (state == UnreadOffsets::State::unfinished || history.ends.needs_timestamp(offset))
+        return true;
+    return state != UnreadOffsets::State::found &&
+           history.ends.age(runtime_.now(), offset) >= kMinExaminedAge;
+}
+
+Task<Status> GroupLag::pause_for(size_t bytes) {
+    const Duration pause = kPausePerByte * static_cast<int64_t>(bytes);
+    if (pause < std::chrono::milliseconds(1)) co_return Status();
+    co_return co_await reads_.sleep_for(pause);
+}
+
+Task<Result<client::PartitionRecords>> GroupLag::read_paced(broker::PartitionKey key,
+                                                            client::PartitionRead read) {
+    if (reads_.is_stopped()) co_return fail(ErrorCode::cancelled);
+    CO_TRY(client::PartitionRecords data, co_await client_.read(key, read));
+    if (data.records) CO_TRY_STATUS(co_await pause_for(data.records->size()));
+    co_return data;
+}
+
 /// A read that fails is repeated by the next scrape.
 Task<Status> GroupLag::read_timestamp(UndatedRecord record) {
     if (reads_.is_stopped()) co_return fail(ErrorCode::cancelled);
     // Another group may have had the same offset.
     const auto known = histories_.find(record.key);
-    if (known == histories_.end() || !known->second.needs_timestamp(record.offset))
-        co_return Status();
-    auto fetching = client_.fetch(record.key.topic_id, {{record.key.index, record.offset}});
-    const auto fetched = co_await std::move(fetching);
+    if (known == histories_.end() || !needs_read(known->second, record.offset)) co_return Status();
+    const auto read = [&](client::PartitionRead one) { return read_paced(record.key, one); };
+    const auto first = co_await client::find_first_unread(
+        read, known->second.unread.at(record.offset).offset, kMaxReadsPerPosition);
     const auto history = histories_.find(record.key);
-    if (!fetched || fetched->empty() || history == histories_.end()) co_return Status();
-    BatchCursor cursor(fetched->front().records.span());
-    if (cursor.next() != BatchStep::batch) co_return Status();
+    if (!first || history == histories_.end()) co_return Status();
+    history->second.unread.set(record.offset, {first->state, first->offset});
+    if (first->batch.empty() || !history->second.ends.needs_timestamp(first->offset))
+        co_return Status();
     const int64_t now_ms = runtime_.wall_time().value();
-    const FoundTimestamp found = timestamp_at(cursor.batch(), record.offset, codecs_);
+    const FoundTimestamp found =
+        timestamp_at(BatchView(first->batch.span()), first->offset, codecs_);
     const int64_t written_ms = found.timestamp.value();
     std::optional<Instant> written;
     if (written_ms > now_ms - kMaxRecordAge.count() && written_ms <= now_ms)
         written = runtime_.now() + std::chrono::milliseconds(written_ms - now_ms);
-    history->second.add_older(written, record.offset);
-    const size_t bytes = std::max(fetched->front().records.size(), found.examined_bytes);
-    const Duration pause = kPausePerByte * static_cast<int64_t>(bytes);
-    if (pause < std::chrono::milliseconds(1)) co_return Status();
-    co_return co_await reads_.sleep_for(pause);
+    history->second.ends.add_older(written, first->offset);
+    co_return co_await pause_for(found.examined_bytes -
+                                 std::min(found.examined_bytes, first->batch.size()));
 }
 
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
@@ -168,8 +200,10 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
         if (slices.is_over()) co_await runtime_.yield();
         const Readers& known = readers.at(key);
         // Not an earlier time: another scrape may have added a sample meanwhile.
-        histories_[key].see(runtime_.now(), range.end, std::max(known.smallest, range.start),
-                            known.groups);
+        PartitionHistory& history = histories_[key];
+        history.ends.see(runtime_.now(), range.end, std::max(known.smallest, range.start),
+                         known.groups);
+        if (unit == Unit::seconds) history.unread.prune(range.end, known.groups);
     }
     if (unit == Unit::seconds) {
         std::vector<UndatedRecord> undated = co_await find_undated(positions, keys, ends);
@@ -196,8 +230,11 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions,
                                                                           positions[i].finished);
         if (records <= 0) continue;
         lag.records += records;
-        add_age(lag, histories_[keys[i]], std::max(positions[i].committed, range->second.start),
-                queue == queues.end() ? nullptr : &queue->second, runtime_.now());
+        PartitionHistory& history = histories_[keys[i]];
+        const auto first = history.unread.at(std::max(positions[i].committed, range->second.start));
+        if (first.offset >= range->second.end) continue;
+        add_age(lag, history.ends, first, queue == queues.end() ? nullptr : &queue->second,
+                runtime_.now());
     }
     co_return lags;
 }

@@ -3,6 +3,7 @@
 // partitions end is known here for those that have a replica on this node; the leaders of the others are asked, and
 // what does not answer soon is left out of this look. After a restart or a move of the coordinator, the age of the
 // oldest unread record comes from its timestamp. Those are read in the background, and the age is unknown until then.
+// Transaction markers and aborted records have no age, so the log is also read at a position that has waited a second.
 // Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
 
@@ -14,6 +15,7 @@
 #include "contracts/lag_report.h"
 #include "features/observability/end_history.h"
 #include "features/observability/shard_view.h"
+#include "features/observability/unread_offsets.h"
 #include "server/end_offsets.h"
 #include "shard/services.h"
 #include "shard/topic_client.h"
@@ -49,7 +51,11 @@ public:
 
 private:
     using Keys = std::vector<broker::PartitionKey>;
-    /// A record whose timestamp the history of its partition needs.
+    struct PartitionHistory {
+        EndHistory ends;
+        UnreadOffsets unread;
+    };
+    /// A position whose first unread record is not known, or lacks a timestamp that the history needs.
     struct UndatedRecord {
         broker::PartitionKey key;
         Offset offset;
@@ -64,12 +70,16 @@ private:
     Task<> date_records(std::vector<UndatedRecord> records);
     Task<> read_timestamps(std::vector<UndatedRecord> records);
     Task<Status> read_timestamp(UndatedRecord record);
+    [[nodiscard]] bool needs_read(PartitionHistory& history, Offset position) const;
+    Task<Result<client::PartitionRecords>> read_paced(broker::PartitionKey key,
+                                                      client::PartitionRead read);
+    Task<Status> pause_for(size_t bytes);
 
     Runtime& runtime_;
     const broker::MetadataView& metadata_;
     Codecs& codecs_;
     server::EndOffsets end_offsets_;
-    std::map<broker::PartitionKey, EndHistory> histories_;
+    std::map<broker::PartitionKey, PartitionHistory> histories_;
     broker::TopicClient client_;
     bool is_reading_ = false;
     Event read_;

@@ -157,11 +157,14 @@ Task<health::NodeState> HealthMonitor::node_state() {
     }
     for (uint32_t index = 0; index < services_.router.count(); ++index)
         add_storage_faults(shards_.instance_on(ShardIndex{index}).metrics(), node);
-    const bool has_queues = node.is_broker && node.phase == health::Phase::serving;
-    for (uint32_t index = 0; has_queues && index < services_.router.count(); ++index) {
+    const bool serves_clients = node.is_broker && node.phase == health::Phase::serving;
+    for (uint32_t index = 0; serves_clients && index < services_.router.count(); ++index) {
         auto work = [](ShardMonitor& there) { return late_queues(there); };
         const auto late = co_await shards_.on(ShardIndex{index}, work);
         for (const std::string& name : late) node.late_queues.add(name);
+        auto find = [](ShardMonitor& there) { return there.failed_coordinators(); };
+        const auto failed = co_await shards_.on(ShardIndex{index}, find);
+        std::ranges::copy(failed, std::back_inserter(node.failed_coordinators));
     }
     // The shards use one store, so the first that has problems speaks for all.
     for (uint32_t index = 0;

@@ -5,6 +5,7 @@
 
 #include "config/node_facts.h"
 #include "contracts/partition_state.h"
+#include "coordinator/coordinators.h"
 #include "metadata/isr_limits.h"
 #include "metadata/slow_disks.h"
 #include "shard/metadata_view.h"
@@ -61,6 +62,21 @@ void count(const replication::Partition& partition,
 
 Task<std::vector<std::string>> ShardMonitor::remote_problems() const {
     co_return frontend_.services().partitions.surroundings().remote->problems();
+}
+
+Task<std::vector<health::FailedCoordinator>> ShardMonitor::failed_coordinators() const {
+    std::vector<health::FailedCoordinator> failed;
+    for (const broker::Coordinators* const coordinators : coordinators_) {
+        for (const broker::PartitionKey& key : coordinators->led()) {
+            const auto failure = coordinators->load_failure(key);
+            if (!failure) continue;
+            failed.push_back({{coordinators->topic_name(), key.index},
+                              failure->offset,
+                              failure->reason,
+                              failure->is_malformed_record});
+        }
+    }
+    co_return failed;
 }
 
 Task<ReplicasOutside> ShardMonitor::replicas_outside() {

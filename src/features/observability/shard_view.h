@@ -11,9 +11,14 @@
 #include "contracts/client_metrics.h"
 #include "contracts/group_report.h"
 #include "contracts/transaction_report.h"
+#include "health/coordinators.h"
 #include "health/partitions.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
+
+namespace ottla::broker {
+class Coordinators;
+}  // namespace ottla::broker
 
 namespace ottla::admin {
 
@@ -58,17 +63,20 @@ public:
                  broker::ClientMetricsReporter& clients,
                  server::Frontend& frontend,
                  const broker::GroupReporter& groups,
-                 const broker::TransactionReporter& transactions)
+                 const broker::TransactionReporter& transactions,
+                 std::vector<const broker::Coordinators*> coordinators)
         : Feature(services),
           partitions_(services.partitions),
           metrics_(services.metrics),
           clients_(clients),
           frontend_(frontend),
           groups_(groups),
-          transactions_(transactions) {}
+          transactions_(transactions),
+          coordinators_(std::move(coordinators)) {}
 
     Task<ShardView> view();
     Task<ReplicasOutside> replicas_outside();
+    Task<std::vector<health::FailedCoordinator>> failed_coordinators() const;
     /// On a data shard of a node with tiered storage.
     Task<std::vector<std::string>> remote_problems() const;
     /// Any thread may read them.
@@ -86,6 +94,7 @@ private:
     server::Frontend& frontend_;
     const broker::GroupReporter& groups_;
     const broker::TransactionReporter& transactions_;
+    const std::vector<const broker::Coordinators*> coordinators_;
 };
 
 }  // namespace ottla::admin

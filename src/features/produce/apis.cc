@@ -7,13 +7,8 @@ namespace ottla::server {
 
 std::span<const ApiHandler> produce_apis() {
     static constexpr ApiHandler kRows[] = {
-        {protocol::ApiKey::produce,
-         3,
-         13,
-         0,
-         Flow::pipelined,
-         {security::Operation::write, security::ResourceType::topic},
-         serve_produce},
+        {protocol::ApiKey::produce, 3, 13, 0, Flow::pipelined,
+         kHandlerChecks<security::Operation::write, security::ResourceType::topic>, serve_produce},
     };
     return kRows;
 }

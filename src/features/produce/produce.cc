@@ -6,6 +6,7 @@
 #include <span>
 
 #include "base/prefetch.h"
+#include "client/retry.h"
 #include "config/node_facts.h"
 #include "features/produce/apis.h"
 #include "server/request_stages.h"
@@ -63,6 +64,28 @@ bool continues_sequence(const storage::Log& log, const BatchView& batch) {
            log.producers().check(storage::producer_batch(batch));
 }
 
+/// A missed batch is known by its topic's id, or by the name if the broker lacked the topic.
+using BatchNames = std::array<SequencedBatch, 2>;
+
+std::optional<BatchNames> names_of_batch(const replication::Partition& partition,
+                                         const AppendItem& item) {
+    const auto by_id = SequencedBatch::of(item.key.topic_id, item.key.index, item.records);
+    if (!by_id) return std::nullopt;
+    SequencedBatch by_name = *by_id;
+    by_name.key.topic = SequencedBatch::named(partition.log_name().topic);
+    return BatchNames{*by_id, by_name};
+}
+
+bool is_held_back(MissedBatches& missed, const BatchNames& names, Instant now) {
+    return missed.holds_back(names[0], now) || missed.holds_back(names[1], now);
+}
+
+AppendOutcome behind_rejected_batch() {
+    return append_error(
+        {ErrorCode::not_leader_or_follower,
+         "an earlier batch of the producer was rejected and must be retried first"});
+}
+
 /// Older clients come again after this one and do not look for a coordinator, which is ours to find.
 ErrorCode for_producer(ErrorCode code, TransactionEntry entry) {
     switch (code) {
@@ -77,10 +100,12 @@ ErrorCode for_producer(ErrorCode code, TransactionEntry entry) {
 }
 
 /// In transaction version 2 sequences restart with each transaction. A first batch with another sequence has overtaken
-/// one that failed elsewhere, which could never be written behind it.
+/// one that failed, which could never be written behind it. The error is retriable if this broker rejected that one.
 Status check_first_sequence(const PartitionTable& partitions,
+                            MissedBatches& missed,
                             const AppendItem& item,
-                            TransactionEntry entry) {
+                            TransactionEntry entry,
+                            Instant now) {
     const BatchView batch(item.records->span());
     replication::Partition* partition = partitions.find(item.key);
     if (entry != TransactionEntry::add || batch.base_sequence() <= 0 || partition == nullptr)
@@ -91,6 +116,10 @@ Status check_first_sequence(const PartitionTable& partitions,
     if (known && (known->last_sequence >= 0 || known->transaction_start ||
                   known->epoch > batch.producer_epoch()))
         return {};
+    TRY_STATUS(partition->log().producers().check(storage::producer_batch(batch)));
+    if (const auto names = names_of_batch(*partition, item);
+        names && is_held_back(missed, *names, now))
+        return std::unexpected(behind_rejected_batch().error().error);
     return fail(ErrorCode::out_of_order_sequence_number,
                 "the first batch of a transaction must have sequence 0");
 }
@@ -157,23 +186,14 @@ AppendOutcome Produce::append_in_sequence(replication::Partition& partition,
                                           AppendItem& item,
                                           const AppendOptions& options,
                                           WallTime now) {
-    std::optional<SequencedBatch> by_id;
-    if (!missed_.empty())
-        by_id = SequencedBatch::of(item.key.topic_id, item.key.index, item.records);
-    if (!by_id) return check_and_append(partition, item, options, now);
-    SequencedBatch by_name = *by_id;
-    by_name.key.topic = SequencedBatch::named(partition.log_name().topic);
-    const bool is_behind =
-        missed_.holds_back(*by_id, runtime().now()) || missed_.holds_back(by_name, runtime().now());
-    if (is_behind && !continues_sequence(partition.log(), BatchView(item.records->span()))) {
-        return append_error({ErrorCode::not_leader_or_follower,
-                             "an earlier batch of the producer was rejected and must be retried "
-                             "first"});
-    }
+    const auto names = missed_.empty() ? std::nullopt : names_of_batch(partition, item);
+    if (!names) return check_and_append(partition, item, options, now);
+    if (is_held_back(missed_, *names, runtime().now()) &&
+        !continues_sequence(partition.log(), BatchView(item.records->span())))
+        return behind_rejected_batch();
     AppendOutcome outcome = check_and_append(partition, item, options, now);
     if (outcome) {
-        missed_.forget(by_id->key);
-        missed_.forget(by_name.key);
+        for (const SequencedBatch& name : *names) missed_.forget(name.key);
     }
     return outcome;
 }
@@ -268,7 +288,8 @@ bool Produce::enters_transaction(const AppendItem& item, const AppendOptions& op
 
 void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
     replication::Partition* partition = partitions_.find(entering.item.key);
-    if (partition != nullptr) {
+    // After any other error the producer does not retry the batch, so what follows it is a real gap.
+    if (partition != nullptr && client::is_retriable(code)) {
         partition->log().note_refused(BatchView(entering.item.records->span()));
     }
     Error why{code,
@@ -303,8 +324,8 @@ Task<Status> Produce::append_entering(AppendQueue::Place queued,
         if (batch.producer_id() != producer.id) code = ErrorCode::invalid_producer_id_mapping;
         if (code != ErrorCode::none) {
             refuse_entry(one, for_producer(code, options.transaction->entry));
-        } else if (Status in_order =
-                       check_first_sequence(partitions_, one.item, options.transaction->entry);
+        } else if (Status in_order = check_first_sequence(
+                       partitions_, missed_, one.item, options.transaction->entry, runtime().now());
                    !in_order) {
             const Offset log_start = partitions_.find(one.item.key)->log().log_start();
             one.outcome = std::unexpected(

@@ -180,8 +180,8 @@ Task<protocol::PushTelemetryResponse> handle_push(TelemetryContext context,
 }
 
 constexpr server::ApiHandler kTelemetryApis[] = {
-    server::row<handle_get_subscriptions>(0, 0, server::Flow::pipelined, security::kNoPermission),
-    server::row<handle_push>(0, 0, server::Flow::pipelined, security::kNoPermission),
+    server::row<handle_get_subscriptions>(0, 0, server::Flow::pipelined, server::kNeedsNoAcl),
+    server::row<handle_push>(0, 0, server::Flow::pipelined, server::kNeedsNoAcl),
 };
 
 }  // namespace

@@ -48,9 +48,10 @@ Result<InitialTopic> parse_initial_topic(std::string_view entry) {
     topic.num_partitions = *partitions;
     topic.replication_factor = *replicas;
     if (fields[3].empty()) return topic;
-    const Status known = check_topic_setting("cleanup.policy", fields[3]);
+    const std::string policy = ascii_lower(fields[3]);
+    const Status known = check_topic_setting("cleanup.policy", policy);
     if (!known) return invalid(known.error().detail);
-    topic.configs.push_back({"cleanup.policy", std::string(fields[3])});
+    topic.configs.push_back({"cleanup.policy", policy});
     return topic;
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/coordinator_topics.h"
 #include "base/listener_settings.h"
-#include "base/settings/access.h"
+#include "base/sensitive_settings.h"
 
 namespace ottla::node {
 namespace {
@@ -35,12 +35,8 @@ std::optional<std::string_view> replaced_setting(const metadata::EffectiveSettin
 }
 
 std::string shown_setting(const Settings& settings, std::string_view name) {
-    const Setting* row = find_listener_setting(name);
-    if (row == nullptr) row = find_broker_setting(name);
-    const bool is_secret =
-        row == nullptr || row->type == SettingType::password ||
-        std::ranges::count(settings.list(setting::kOttlaSensitiveSettings), name) > 0;
-    return fmt::format("{}={}", name, is_secret ? "(hidden)" : settings.find(name).value_or(""));
+    return fmt::format("{}={}", name,
+                       SensitiveSettings(settings).shown(name, settings.find(name).value_or("")));
 }
 
 }  // namespace

@@ -65,8 +65,11 @@ public:
 
     /// A request of this node itself. It does not wait until the result is applied here.
     template <protocol::RequestMessage M>
-    Task<Result<typename M::Response>> request(M message, Duration timeout) {
+    Task<Result<typename M::Response>> request(M message,
+                                               Duration timeout,
+                                               std::string client_id = {}) {
         controller::Asker self;
+        self.client_id = std::move(client_id);
         self.is_this_process = true;
         auto sending = channel_.ask(controller::make_ask(message, std::move(self)),
                                     lifecycle_.runtime().now() + timeout);

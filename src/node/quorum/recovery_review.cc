@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/recovery_epochs.h"
+#include "controller/automatic_changes.h"
 #include "node/quorum/lost_metadata.h"
 #include "ottla/workers.h"
 #include "protocol/incremental_alter_configs.h"
@@ -117,7 +118,8 @@ Task<Status> RecoveryReview::restore_retention(metadata::ImagePtr lost, std::str
             resource.resource_name = topic;
             for (const auto& [name, value] : values) resource.configs.push_back({name, 0, value});
         }
-        const auto response = co_await quorum_.request(std::move(request), kAlterTimeout);
+        const auto response = co_await quorum_.request(std::move(request), kAlterTimeout,
+                                                       std::string(controller::kRecoveryClientId));
         std::string awaited = "the settings that the recovery has rolled back to be restored";
         const auto results = response.value_or(protocol::IncrementalAlterConfigsResponse());
         for (const auto& result : results.responses) {

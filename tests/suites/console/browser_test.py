@@ -531,6 +531,7 @@ class Work(BrowserTest):
         expect(self.row("Prefix")).to_contain_text(["Deny Read"])
         self.screenshots("acls-writable")
         self.row("Prefix").get_by_role("button", name="Delete").click()
+        expect(page.locator("dialog[open]")).to_contain_text("This can widen access")
         self.confirm("Delete")
         expect(page.locator("tbody .badge")).to_have_text(["Allow Read"])
 

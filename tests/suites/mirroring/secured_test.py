@@ -63,7 +63,7 @@ class Secured(unittest.TestCase):
         create(self.copy, self.secured, f"{login} --set acls.enable=true")
         wait_for(self.copy, "t", log_end=1)
         wait_until(lambda: len(rows(self.copy, "acl list")) == 6)
-        do(self.source, "acl remove --user app")
+        do(self.source, "acl remove --user app --widen-access")
         wait_until(lambda: "User:app" not in do(self.copy, "acl list"))
         self.assertIn("User:local", do(self.copy, "acl list"))
         self.assertIn("new address", failure(self.copy, f"mirror alter m --source {self.source.address}"))

@@ -15,6 +15,7 @@ import types
 import unittest
 
 import tiered
+from coordinator_failure_test import write_malformed
 from disk_full_test import small_disk
 from fake_clock import FakeClock, remove_shared_memory
 from harness import Broker, cli, free_port, run
@@ -99,6 +100,22 @@ class Runbooks(unittest.TestCase):
         wait_until(lambda: total(node, "ottla_mirror_") == total(node, "ottla_mirror_partitions") == 1)
         recording.record(4)
         recording.expect_quiet("OttlaMirrorLags", "OttlaMirrorIncomplete")
+
+    def test_a_coordinator_cannot_load(self):
+        node = self.node("offsets.topic.num.partitions=1")
+        with contextlib.closing(Connection(node.port)) as connection:
+            connection.succeed("FindCoordinator", 1, {"key": "g", "key_type": 0})
+        recording = self.watch(node)
+        recording.expect_quiet("OttlaCoordinatorFailed")
+        offset = write_malformed(node, "__consumer_offsets")
+        node.restart("stop")
+        wait_until(lambda: total(node, "ottla_failed_coordinators") == 1)
+        recording.record(2)
+        recording.expect("OttlaCoordinatorFailed")
+        cli(node, "config", "alter", "brokers", "--set", f"ottla.coordinator.skip.records=__consumer_offsets-0:{offset}")
+        wait_until(lambda: total(node, "ottla_failed_coordinators") == 0)
+        recording.record(4)
+        recording.expect_quiet("OttlaCoordinatorFailed")
 
     def test_nodes_fail_and_return(self):
         cluster = self.enterContext(LocalCluster())

@@ -149,3 +149,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, goal: repair}
             exp_annotations: {summary: "The balancer cannot reach its goal repair"}
+
+  - name: a healthy cluster under the same job hides no alert of another
+    interval: 30s
+    input_series:
+      - series: 'ottla_controller_known{job="ottla", namespace="shop", service="east", instance="a"}'
+        values: "0x10"
+      - series: 'ottla_controller_known{job="ottla", namespace="shop", service="west", instance="b"}'
+        values: "1x10"
+      - series: 'ottla_controller_known{job="ottla", namespace="test", service="east", instance="c"}'
+        values: "1x10"
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OttlaNoController
+        exp_alerts:
+          - exp_labels: {job: ottla, namespace: shop, service: east, severity: page}
+            exp_annotations:
+              summary: "The controller quorum has no majority: metadata changes and leader elections are blocked"

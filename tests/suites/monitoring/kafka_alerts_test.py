@@ -35,8 +35,12 @@ class Prometheus:
         directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
         targets = [{"targets": [f"127.0.0.1:{port}" for port in ports], "labels": {"env": env}}
                    for env, ports in self.ports.items()]
+        # The rules run as often as the test scrapes.
+        for file in RULE_FILES:
+            (directory / file.name).write_text(file.read_text(encoding="utf-8").replace("interval: 30s", "interval: 1s"))
         (directory / "config").write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": list(map(str, RULE_FILES)),
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "rule_files": [file.name for file in RULE_FILES],
             "scrape_configs": [{"job_name": "kafka", "static_configs": targets}]}))
         server = self.stack.enter_context(subprocess.Popen([
             "prometheus", f"--config.file={directory}/config", f"--storage.tsdb.path={directory}/data",

@@ -52,7 +52,7 @@ def run(checks, folder):
             assert "SCRAM-SHA-512=iterations=4096" in ottla("--describe --entity-type users --entity-name uma",
                                                             name="kafka-configs")
         with checks.check("who is removed is a stranger"):
-            ottla("acl remove --user uma")
+            ottla("acl remove --user uma --widen-access")
             equal(0, ottla("acl list").count("uma"), "rules")
             ottla("user remove uma")
             assert "rejected the login: Authentication failed" in ottla(listing, at=door.address)

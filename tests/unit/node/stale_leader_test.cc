@@ -294,6 +294,39 @@ TEST_F(StaleLeader, OnlyTheLeaderJudgesTheFirstSequenceOfATransaction) {
     EXPECT_EQ(write_second_batch(kLeader), ErrorCode::out_of_order_sequence_number);
 }
 
+TEST_F(StaleLeader, ATransactionalBatchBehindARejectedOneGetsARetriableError) {
+    begin({kLeader, kObserver}, "1");
+    create("__transaction_state", {kFollower},
+           {{"cleanup.policy", "compact"}, {"min.insync.replicas", "1"}});
+    world_.run_for(1s);
+    protocol::InitProducerIdRequest init;
+    init.transactional_id = "payments";
+    init.transaction_timeout_ms = 600'000;
+    const auto producer = ask_node(kFollower, 5, init);
+    ASSERT_EQ(producer.error_code, 0);
+    const auto write = [&](int32_t sequence) {
+        Codecs codecs;
+        BatchBuilder builder(codecs, {.transactional = true,
+                                      .producer_id = ProducerId{producer.producer_id},
+                                      .producer_epoch = ProducerEpoch{producer.producer_epoch},
+                                      .base_sequence = sequence});
+        builder.append(WallTime{1000}, std::nullopt, as_bytes("payment"));
+        auto request = produce_request(12, "t", {}, 0, *builder.finish());
+        request.transactional_id = "payments";
+        const auto response = ask_node(kLeader, 12, request);
+        return ErrorCode{response.responses.at(0).partition_responses.at(0).error_code};
+    };
+    process(kFollower).kill();
+    world_.run_for(15s);
+    ASSERT_EQ(write(0), ErrorCode::not_enough_replicas);
+    process(kFollower).start();
+    world_.run_for(15s);
+    EXPECT_EQ(write(1), ErrorCode::kafka_storage_error);
+    EXPECT_EQ(write(0), ErrorCode::none);
+    EXPECT_EQ(write(1), ErrorCode::none);
+    EXPECT_EQ(write(3), ErrorCode::out_of_order_sequence_number) << "a real gap";
+}
+
 TEST_F(StaleLeader, ATransactionalBatchWaitsForACoordinatorThatMoves) {
     begin({kLeader, kObserver}, "1");
     create("__transaction_state", {kFollower, kObserver, kLeader}, {{"cleanup.policy", "compact"}});

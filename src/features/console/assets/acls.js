@@ -11,6 +11,7 @@ import { badge, button, definitions, field, notice, openChange, openForm, rowBut
 /** @typedef {import("./page.js").Page} Page */
 
 const SECURITY_DISABLED = 54;
+const BROKER_SETTINGS = 4;
 const RESOURCES = ["Unknown", "Any", "Topic", "Group", "Cluster", "Transactional id", "Delegation token", "User"];
 const OPERATIONS =
   "Unknown Any All Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens DescribeTokens TwoPhaseCommit".split(
@@ -96,6 +97,46 @@ function lockoutWarning({ session }, ...acls) {
   );
 }
 
+/**
+ * @typedef {object} Access
+ * @property {Message[]} acls all of them
+ * @property {boolean | undefined} allowsWithoutAcls allow.everyone.if.no.acl.found, unless it cannot be read
+ */
+
+/** @returns {Promise<boolean | undefined>} */
+async function readAllowsWithoutAcls() {
+  try {
+    const node = (await call("Metadata", { topics: [] })).brokers[0].nodeId;
+    const configurationKeys = ["allow.everyone.if.no.acl.found"];
+    const resources = [{ resourceType: BROKER_SETTINGS, resourceName: String(node), configurationKeys }];
+    const { value } = checked((await call("DescribeConfigs", { resources }, node)).results[0]).configs[0];
+    return typeof value === "string" ? value === "true" : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The same rules as those of `ottla acl remove`, in src/security/acl_removal.cc.
+ * @param {Access} access
+ * @param {Message} removed
+ * @param {Message[]} added
+ */
+function widerAccessWarning({ acls, allowsWithoutAcls }, removed, ...added) {
+  const title = "This can widen access";
+  if (removed.permissionType === DENY)
+    return notice("warn", title, "Without this Deny, any ACL that allows the operation takes effect.");
+  const covers = (/** @type {Message} */ { resourceType, resourceName, patternType }) =>
+    resourceType === removed.resourceType &&
+    (patternType === PREFIXED
+      ? removed.resourceName.startsWith(resourceName)
+      : resourceName === "*" || (resourceName === removed.resourceName && removed.patternType === LITERAL));
+  const staying = [...acls.filter((acl) => sentence(acl) !== sentence(removed)), ...added];
+  if (allowsWithoutAcls === false || staying.some(covers)) return false;
+  const condition = `${allowsWithoutAcls ? "Since" : "If"} allow.everyone.if.no.acl.found is true`;
+  return notice("warn", title, `This is the resource's last ACL. ${condition}, everyone may then do everything with it.`);
+}
+
 /** @param {Message} acl the first values */
 function aclForm(acl) {
   const inputs = {
@@ -148,10 +189,11 @@ function aclForm(acl) {
 /**
  * The new ACL is added before the old one is deleted, so there is no moment without either.
  * @param {Page} page
+ * @param {Access} access
  * @param {Message | undefined} old
  * @param {() => void} done
  */
-function editAcl(page, old, done) {
+function editAcl(page, access, old, done) {
   const { fields, read } = aclForm(old ?? NEW_ACL);
   openChange(old ? "Edit ACL" : "New ACL", fields, async () => {
     const acl = read();
@@ -172,22 +214,22 @@ function editAcl(page, old, done) {
       }
     };
     const changes = definitions([["Add", sentence(acl)], ...(old ? [["Delete", sentence(old)]] : [])]);
-    return { verb: "Save", preview: [changes, lockoutWarning(page, acl, old ?? acl)], apply };
+    const warnings = [lockoutWarning(page, acl, old ?? acl), old && widerAccessWarning(access, old, acl)];
+    return { verb: "Save", preview: [changes, ...warnings], apply };
   });
 }
 
 /**
  * @param {Page} page
+ * @param {Access} access
  * @param {Message} acl
  * @param {() => void} done
  */
-function aclButtons(page, acl, done) {
+function aclButtons(page, access, acl, done) {
+  const preview = () => [h("p", {}, sentence(acl)), lockoutWarning(page, acl), widerAccessWarning(access, acl)];
   const actions = {
-    Edit: () => editAcl(page, acl, done),
-    Delete: () =>
-      openForm("Delete this ACL?", [h("p", {}, sentence(acl)), lockoutWarning(page, acl)], "Delete", () =>
-        deleteAcl(acl).finally(done),
-      ),
+    Edit: () => editAcl(page, access, acl, done),
+    Delete: () => openForm("Delete this ACL?", preview(), "Delete", () => deleteAcl(acl).finally(done)),
   };
   return h(
     "div",
@@ -223,12 +265,14 @@ export function aclsPage(page) {
     ),
     texts("Host", ({ host }) => host, "mono name wide"),
   ];
-  if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, acl, refresh) });
+  /** @type {Access} */
+  const access = { acls: [], allowsWithoutAcls: undefined };
+  if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, access, acl, refresh) });
   const table = new Table(columns, {
     empty: "",
     filter: ["Filter by principal or resource", ({ principal, resourceName }) => `${principal} ${resourceName}`],
   });
-  const add = button("New ACL", () => editAcl(page, undefined, refresh), "primary");
+  const add = button("New ACL", () => editAcl(page, access, undefined, refresh), "primary");
   page.render("ACLs", { actions: page.session.mayWrite && add }, table.element);
   const refresh = page.poll(async () => {
     const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
@@ -245,8 +289,10 @@ export function aclsPage(page) {
       : "There are no ACLs.";
     /** @type {Message[]} */
     const resources = isOpen ? [] : checked(response).resources;
-    table.update(
-      resources.flatMap(({ acls, ...resource }) => acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl }))),
+    if (page.session.mayWrite && !isOpen) access.allowsWithoutAcls = await readAllowsWithoutAcls();
+    access.acls = resources.flatMap(({ acls, ...resource }) =>
+      acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl })),
     );
+    table.update(access.acls);
   }, 30_000);
 }

@@ -165,6 +165,8 @@ export function byTopic(partitions, fields) {
 export class Cluster {
   /** @type {Map<number, string>} */
   failures = new Map();
+  /** @type {Set<string>} the partitions whose coordinator cannot load */
+  failedCoordinators = new Set();
   /** @type {Promise<number[]> | undefined} */
   #live;
 
@@ -196,6 +198,18 @@ export class Cluster {
     );
     const calls = (await this.#live).map(async (node) => ({ node, result: await this.on(node, name, params) }));
     return (await Promise.all(calls)).filter(({ result }) => result !== undefined);
+  }
+
+  /**
+   * ListGroups or ListTransactions on every broker.
+   * @param {string} name
+   * @param {string} topic in which those coordinators keep their state
+   */
+  async listOnAll(name, topic) {
+    const lists = await this.onAll(name);
+    for (const { result } of lists)
+      for (const index of result.ottlaFailedPartitions ?? []) this.failedCoordinators.add(`${topic}-${index}`);
+    return lists;
   }
 
   /**

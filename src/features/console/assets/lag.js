@@ -41,7 +41,7 @@ let clockOffset = 0;
  * @returns {Promise<Group[]>}
  */
 export async function listGroups(cluster) {
-  return (await cluster.onAll("ListGroups")).flatMap(({ node, result }) =>
+  return (await cluster.listOnAll("ListGroups", "__consumer_offsets")).flatMap(({ node, result }) =>
     result.groups.map((/** @type {Message} */ group) => ({
       id: group.groupId,
       coordinator: node,
@@ -239,7 +239,7 @@ export async function addUncommitted(cluster, groups) {
 export async function loadGroup(cluster, id) {
   const group = (await listGroups(cluster)).find((one) => one.id === id);
   if (group) await describeGroups(cluster, [group]);
-  if (group || cluster.failures.size) return group;
+  if (group || cluster.failures.size || cluster.failedCoordinators.size) return group;
   const hasGaps = await call("OfflineCoordinators");
   throw new ApiError(
     `This group does not exist, or ${hasGaps ? "its coordinator is offline" : "your ACLs do not allow describing it"}.`,
@@ -271,6 +271,8 @@ export async function measureLag(cluster, positions) {
     (position) => position.lag && !position.share?.queue && !timestamps.has(timeKey(position)),
   );
   const largest = unknown.sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, MAX_LOOKUPS);
+  /** @type {Map<string, number>} what can still change: Infinity while only markers and aborted records are unread */
+  const provisional = new Map();
   const lookups = [...groupBy(largest, (position) => Number(leaders.get(keyOf(position))))].map(
     async ([leader, led]) => {
       const result = await cluster.on(leader, "Timestamps", {
@@ -278,13 +280,16 @@ export async function measureLag(cluster, positions) {
       });
       if (result) clockOffset = result.now - Date.now();
       led.forEach((position, at) => {
-        if (result && result.timestamps[at] >= 0) timestamps.set(timeKey(position), result.timestamps[at]);
+        const state = result?.states?.[at];
+        if (state === "none") provisional.set(timeKey(position), Infinity);
+        else if (result && result.timestamps[at] >= 0)
+          (state === "undecided" ? provisional : timestamps).set(timeKey(position), result.timestamps[at]);
       });
     },
   );
   await Promise.all(lookups);
   for (const position of positions) {
-    const written = timestamps.get(timeKey(position));
+    const written = timestamps.get(timeKey(position)) ?? provisional.get(timeKey(position));
     if (position.share?.queue) position.seconds = position.share.queue.lateMs / 1000;
     else if (position.lag === 0) position.seconds = 0;
     else if (position.lag && written !== undefined)

@@ -80,7 +80,10 @@ export async function attempt(load) {
     ];
   }
   const stale = " Without an active controller, the leaders and replicas shown here are stale: see the overview.";
-  return [...cluster.failures].map(([node, why]) =>
+  const missing = [...cluster.failures].map(([node, why]) =>
     notice("warn", `The data of broker ${node} is missing`, why, stale),
   );
+  if (cluster.failedCoordinators.size === 0) return missing;
+  const failed = [...cluster.failedCoordinators].join(", ");
+  return [...missing, notice("bad", "This list is incomplete", `The coordinator of ${failed} cannot load: see Health.`)];
 }

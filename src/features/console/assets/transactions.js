@@ -62,7 +62,8 @@ export function transactionsPage(page) {
   );
   page.render("Transactions", {}, table.element, hint);
   const refresh = page.poll(async (cluster) => {
-    const loading = (await cluster.onAll("ListTransactions")).map(async ({ node, result }) => {
+    const lists = await cluster.listOnAll("ListTransactions", "__transaction_state");
+    const loading = lists.map(async ({ node, result }) => {
       /** @type {Map<string, Message>} */
       const known = new Map(
         result.transactionStates.map((/** @type {Message} */ one) => [

@@ -14,6 +14,7 @@
 
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
+#include "base/sensitive_settings.h"
 #include "contracts/change_authors.h"
 #include "metadata/balancer_state.h"
 
@@ -143,8 +144,9 @@ ResourceEvent setting_event(std::string_view noun,
     for (const auto& [name, change] : changes) {
         const auto shown = [&](const std::optional<std::string>& value) -> std::string {
             if (!value) return "(not set)";
-            if (is_secret(name)) return "(hidden)";
-            return value->size() > kMaxValueBytes ? value->substr(0, kMaxValueBytes) + "…" : *value;
+            if (is_secret(name)) return std::string(kHiddenValue);
+            const std::string text = without_url_logins(*value);
+            return text.size() > kMaxValueBytes ? text.substr(0, kMaxValueBytes) + "…" : text;
         };
         names.push_back(name);
         values.push_back(
@@ -175,7 +177,7 @@ Events setting_events(const MetadataImage& before,
         const auto is_secret = [&](const std::string& setting) {
             const Setting* const row = find_setting(resource.type, setting);
             return row == nullptr || row->type == SettingType::password ||
-                   std::ranges::count(sensitive, setting) > 0;
+                   SensitiveSettings(sensitive).is_listed(setting);
         };
         const auto event_of = [&](std::string_view noun, security::ResourceType type) {
             ResourceEvent one = setting_event(noun, name, ottla::broker::settings_subject(resource),

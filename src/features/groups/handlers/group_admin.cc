@@ -73,7 +73,7 @@ Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(GroupContext context
 }  // namespace
 
 Task<ListGroupsResponse> handle_list_groups(GroupContext context, ListGroupsRequest request) {
-    std::vector<Task<Result<Listed>>> lists;
+    std::vector<Task<Result<broker::ShardList<Listed>>>> lists;
     for (uint32_t index = 0; index < context.router().count(); ++index) {
         auto work = [request](broker::GroupCoordinators& there) {
             return broker::list_shard<Listed>(there, request);
@@ -81,16 +81,18 @@ Task<ListGroupsResponse> handle_list_groups(GroupContext context, ListGroupsRequ
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(context.runtime(), std::move(lists));
-    const std::vector<Result<Listed>> answers = co_await std::move(all);
+    const auto answers = co_await std::move(all);
     ListGroupsResponse response;
-    for (const Result<Listed>& some : answers) {
+    for (const auto& some : answers) {
         if (!some) {
             // A list with holes would be taken for the whole truth.
             response.error_code = to_wire(coordinator::coordinator_error(some.error().code));
             response.groups.clear();
             co_return response;
         }
-        response.groups.insert(response.groups.end(), some->begin(), some->end());
+        response.groups.insert(response.groups.end(), some->entries.begin(), some->entries.end());
+        std::ranges::copy(some->failed_partitions,
+                          std::back_inserter(response.ottla_failed_partitions));
     }
     if (context.may_cluster(security::Operation::describe, Audited::if_allowed)) co_return response;
     // Trap 26: who may not see all is shown his own, without an error.

@@ -187,9 +187,9 @@ Status check_finalized(const Context& context, std::string_view feature) {
 }
 
 std::span<const ApiHandler> heartbeat_group_apis() {
-    constexpr security::Permission kRead{security::Operation::read, security::ResourceType::group};
-    constexpr security::Permission kDescribe{security::Operation::describe,
-                                             security::ResourceType::group};
+    constexpr auto kRead = kTableChecks<security::Operation::read, security::ResourceType::group>;
+    constexpr auto kDescribe =
+        kHandlerChecks<security::Operation::describe, security::ResourceType::group>;
     static constexpr ApiHandler kRows[] = {
         row<handle_share_heartbeat>(1, 1, Flow::pipelined, kRead),
         row<handle_describe<protocol::ShareGroupDescribeRequest>>(1, 1, Flow::pipelined, kDescribe),

@@ -277,12 +277,12 @@ Task<Status> delete_share_state(GroupContext context, std::string group) {
 
 std::span<const ApiHandler> share_offset_apis() {
     static constexpr ApiHandler kRows[] = {
-        row<handle_describe_share_offsets>(0, 1, Flow::pipelined,
-                                           {Operation::describe, ResourceType::group}),
+        row<handle_describe_share_offsets>(
+            0, 1, Flow::pipelined, kHandlerChecks<Operation::describe, ResourceType::group>),
         row<handle_alter_share_offsets>(0, 0, Flow::pipelined,
-                                        {Operation::read, ResourceType::group}),
+                                        kTableChecks<Operation::read, ResourceType::group>),
         row<handle_delete_share_offsets>(0, 0, Flow::pipelined,
-                                         {Operation::remove, ResourceType::group}),
+                                         kTableChecks<Operation::remove, ResourceType::group>),
     };
     return kRows;
 }

@@ -77,8 +77,10 @@ Task<typename Request::Response> handle_state(StateContext context, Request requ
 /// The handler authorizes, because the error belongs to each partition.
 template <class Request, StateOperation Operation>
 constexpr server::ApiHandler state_row(int16_t max_version) {
-    return server::row<handle_state<Request, Operation>>(0, max_version, server::Flow::pipelined,
-                                                         security::kNoPermission);
+    return server::row<handle_state<Request, Operation>>(
+        0, max_version, server::Flow::pipelined,
+        server::kHandlerChecks<security::Operation::cluster_action,
+                               security::ResourceType::cluster>);
 }
 
 }  // namespace

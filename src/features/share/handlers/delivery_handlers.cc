@@ -8,20 +8,6 @@
 #include "server/connection_memory.h"
 #include "server/leader_hints.h"
 
-namespace ottla::server {
-
-// Their group id may be null, so ShareRequest validates and authorizes it.
-template <>
-std::optional<Error> check_permission(const Context&, const protocol::ShareFetchRequest&) {
-    return std::nullopt;
-}
-template <>
-std::optional<Error> check_permission(const Context&, const protocol::ShareAcknowledgeRequest&) {
-    return std::nullopt;
-}
-
-}  // namespace ottla::server
-
 namespace ottla::share {
 
 namespace {
@@ -186,7 +172,9 @@ Task<ShareAcknowledgeResponse> handle_share_acknowledge(ShareContext context,
 }  // namespace
 
 std::span<const server::ApiHandler> share_delivery_apis() {
-    constexpr security::Permission kRead{security::Operation::read, security::ResourceType::group};
+    // Their group id may be null, so ShareRequest validates and authorizes it.
+    constexpr auto kRead =
+        server::kHandlerChecks<security::Operation::read, security::ResourceType::group>;
     static constexpr server::ApiHandler kRows[] = {
         server::row<handle_share_fetch>(1, 2, server::Flow::one_at_a_time, kRead),
         server::row<handle_share_acknowledge>(1, 2, server::Flow::one_at_a_time, kRead),

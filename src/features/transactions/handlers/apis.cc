@@ -11,22 +11,25 @@ std::span<const ApiHandler> transaction_apis() {
     using security::ResourceType;
 
     static constexpr ApiHandler kRows[] = {
-        row<handle_init_producer_id>(0, 5, Flow::alone,
-                                     {Operation::idempotent_write, ResourceType::any}),
-        row<handle_add_partitions_to_txn>(0, 5, Flow::pipelined,
-                                          {Operation::write, ResourceType::transactional_id}),
-        row<handle_add_offsets_to_txn>(0, 4, Flow::pipelined,
-                                       {Operation::write, ResourceType::transactional_id}),
+        row<handle_init_producer_id>(
+            0, 5, Flow::alone, kHandlerChecks<Operation::idempotent_write, ResourceType::any>),
+        row<handle_add_partitions_to_txn>(
+            0, 5, Flow::pipelined,
+            kHandlerChecks<Operation::write, ResourceType::transactional_id>),
+        row<handle_add_offsets_to_txn>(
+            0, 4, Flow::pipelined, kTableChecks<Operation::write, ResourceType::transactional_id>),
         row<handle_end_txn>(0, 5, Flow::pipelined,
-                            {Operation::write, ResourceType::transactional_id}),
+                            kTableChecks<Operation::write, ResourceType::transactional_id>),
         row<handle_write_txn_markers>(1, 2, Flow::pipelined,
-                                      {Operation::cluster_action, ResourceType::any}),
+                                      kHandlerChecks<Operation::cluster_action, ResourceType::any>),
         row<handle_describe_producers>(0, 0, Flow::pipelined,
-                                       {Operation::read, ResourceType::topic}),
-        row<handle_describe_transactions>(0, 0, Flow::pipelined,
-                                          {Operation::describe, ResourceType::transactional_id}),
-        row<handle_list_transactions>(0, 2, Flow::pipelined,
-                                      {Operation::describe, ResourceType::transactional_id}),
+                                       kHandlerChecks<Operation::read, ResourceType::topic>),
+        row<handle_describe_transactions>(
+            0, 0, Flow::pipelined,
+            kHandlerChecks<Operation::describe, ResourceType::transactional_id>),
+        row<handle_list_transactions>(
+            0, 2, Flow::pipelined,
+            kHandlerChecks<Operation::describe, ResourceType::transactional_id>),
     };
     return kRows;
 }

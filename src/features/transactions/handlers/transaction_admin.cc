@@ -109,7 +109,7 @@ Task<ListTransactionsResponse> handle_list_transactions(TransactionContext conte
         }
         wanted = *std::move(pattern);
     }
-    std::vector<Task<Result<Listed>>> lists;
+    std::vector<Task<Result<broker::ShardList<Listed>>>> lists;
     for (uint32_t index = 0; index < context.router().count(); ++index) {
         auto work = [request](broker::TransactionCoordinators& there) {
             return broker::list_shard<Listed>(there, request);
@@ -117,20 +117,22 @@ Task<ListTransactionsResponse> handle_list_transactions(TransactionContext conte
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(context.runtime(), std::move(lists));
-    const std::vector<Result<Listed>> answers = co_await std::move(all);
+    const auto answers = co_await std::move(all);
     for (const std::string& state : request.state_filters) {
         if (!coordinator::is_transaction_state(state)) {
             response.unknown_state_filters.push_back(state);
         }
     }
-    for (const Result<Listed>& some : answers) {
+    for (const auto& some : answers) {
         if (!some) {
             // A list with holes would be taken for the whole truth.
             response.error_code = to_wire(coordinator::coordinator_error(some.error().code));
             response.transaction_states.clear();
             co_return response;
         }
-        for (const auto& one : *some) {
+        std::ranges::copy(some->failed_partitions,
+                          std::back_inserter(response.ottla_failed_partitions));
+        for (const auto& one : some->entries) {
             if (wanted && !wanted->matches(one.transactional_id)) continue;
             if (!may_see(context, one.transactional_id, Audited::never)) continue;
             response.transaction_states.push_back(one);

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Secrets in settings stay hidden, variables can be seen and ignored, and Ottla's words take any letter case."""
+
+import contextlib
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from harness import OTTLA, Broker, cli, free_port
+from messages import Connection
+
+TOPIC, BROKER, GROUP = 2, 4, 32
+SECRET = "7654321"
+
+
+def described(broker, kind, name):
+    with contextlib.closing(Connection(broker.port)) as connection:
+        resource = {"resource_type": kind, "resource_name": name, "configuration_keys": None}
+        response = connection.succeed("DescribeConfigs", 4, {"resources": [resource], "include_synonyms": True})
+    return {config["name"]: config for config in response["results"][0]["configs"]}
+
+
+class WithFile(Broker):
+    def __init__(self, text, variable):
+        super().__init__()
+        self.file, self.variable = pathlib.Path(self.directory, "server.properties"), variable
+        self.file.write_text(text)
+
+    def command(self):
+        return ["env", self.variable, *super().command(), str(self.file)]
+
+
+class SettingInput(unittest.TestCase):
+    def with_file(self, verb, text, code, **variables):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        file = pathlib.Path(directory, "server.properties")
+        file.write_text(f"log.dirs={directory}/data\nlisteners=PLAINTEXT://127.0.0.1:{free_port()}\n{text}\n")
+        words = [OTTLA, *verb.split(), str(file)]
+        done = subprocess.run(words, env=os.environ | variables, capture_output=True, timeout=60, check=False)
+        said = (done.stdout + done.stderr).decode()
+        self.assertEqual(done.returncode, code, said)
+        return said
+
+    def test_a_sensitive_setting_stays_hidden_after_a_change_at_run_time(self):
+        names = "log.retention.ms", "max.connections"
+        with Broker(f"ottla.sensitive.settings={','.join(names)}", "log.retention.ms=1234567") as broker:
+            cli(broker, "config", "alter", "brokers", "--set", f"log.retention.ms={SECRET}")
+            for name in (*names, "listener.name.plaintext.max.connections"):
+                cli(broker, "config", "alter", "broker", "1", "--set", f"{name}={SECRET}")
+            for name in ("", "1"):
+                configs = described(broker, BROKER, name)
+                self.assertNotIn(SECRET, str(configs))
+                self.assertTrue(configs["log.retention.ms"]["is_sensitive"])
+            broker.stop()
+            self.assertNotIn(SECRET, "".join(broker.lines))
+
+    def test_a_login_in_a_url_is_shown_nowhere(self):
+        for line in (
+            f"ottla.remote.storage=s3://KEY:{SECRET}@bucket",
+            f"ottla.remote.storage=s3://KEY:a/b@{SECRET}/c@bucket/prefix",
+            f"ottla.rest.listener=https://user:{SECRET}@127.0.0.1:1",
+            f"num.partitions=http://user:{SECRET}@host",
+            f"num.partitions=x {SECRET}\nottla.sensitive.settings=num.partitions",
+        ):
+            for verb in ("config check", "config check --output json", "start"):
+                with self.subTest(line=line, verb=verb):
+                    self.assertNotIn(SECRET, self.with_file(verb, line, 1))
+        with Broker(f"sasl.oauthbearer.token.endpoint.url=https://user:{SECRET}@127.0.0.1:1/token") as broker:
+            self.assertNotIn(SECRET, str(described(broker, BROKER, "1")))
+
+    def test_a_variable_that_overrides_a_file_is_logged_by_name_and_can_be_ignored(self):
+        for text, codec in (("num.partitions=2", "gzip"), ("ottla.environment.enable=false", "producer")):
+            with WithFile(text, "KAFKA_COMPRESSION_TYPE=gzip") as broker:
+                self.assertEqual(described(broker, BROKER, "1")["compression.type"]["value"], codec)
+                log = "".join(broker.lines)
+                self.assertEqual(("KAFKA_COMPRESSION_TYPE" in log, "gzip" in log), (codec == "gzip", False))
+        said = self.with_file("config check --strict", "", 0, KAFKA_COMPRESSION_TYPE="gzip")
+        self.assertIn("KAFKA_COMPRESSION_TYPE sets compression.type", said)
+
+    def test_an_error_names_its_variable_and_the_way_to_ignore_it(self):
+        for name, value in {
+            "KAFKA_COMPRESSION_TYPE": "none",
+            "KAFKA_CFG_NUM_PARTITIONS": "many",
+            "KAFKA_BROKER_RACK": "\\u12",
+            "KAFKA_INTER_BROKER_LISTENER_NAME": "NOWHERE",
+            "KAFKA_SSL_KEY_CREDENTIALS": "no-such-file",
+        }.items():
+            with self.subTest(name):
+                for verb in ("start", "config check"):
+                    error = self.with_file(verb, "", 1, **{name: value}).splitlines()[-1]
+                    self.assertRegex(error, f"{name}.*ottla.environment.enable=false")
+                self.with_file("config check --strict", "ottla.environment.enable=false", 0, **{name: value})
+
+    def test_words_take_any_case_and_are_stored_as_documented(self):
+        with Broker("ottla.durability=Power", "ottla.log.format=TEXT", "ottla.log.level=Info") as broker:
+            cli(broker, "topic", "create", "t", "--config", "ottla.deletion.protection=TRUE")
+            cli(broker, "config", "alter", "group", "g", "--set", "ottla.share.ordering=KEY")
+            words = "--set", "ottla.backup.continuous=ALL", "--set", "ottla.balancer.mode=Full"
+            cli(broker, "config", "alter", "brokers", *words)
+            self.assertEqual(described(broker, BROKER, "1")["ottla.durability"]["value"], "power")
+            for kind, resource, name, value in (
+                (BROKER, "", "ottla.backup.continuous", "all"),
+                (BROKER, "", "ottla.balancer.mode", "full"),
+                (GROUP, "g", "ottla.share.ordering", "key"),
+                (TOPIC, "t", "ottla.deletion.protection", "true"),
+            ):
+                self.assertEqual(described(broker, kind, resource)[name]["value"], value)
+            refused = cli(broker, "config", "alter", "brokers", "--set", "compression.type=GZIP", check=False)
+            self.assertEqual(refused.returncode, 1, "Kafka's settings keep Kafka's rules")
+            broker.stop()
+            stored = b"".join(path.read_bytes() for path in pathlib.Path(broker.data).glob("__cluster_meta*/*.log"))
+            self.assertIn(b"ottla.backup.continuous\x04all", stored)
+
+
+if __name__ == "__main__":
+    unittest.main()
