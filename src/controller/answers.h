@@ -27,7 +27,7 @@ struct EncodedDecision : Changes {
     bool atomic = true;
     std::string warning{};
     /// If set, it gives the response instead of `answer`, once the requested handovers have ended.
-    std::function<Buffer(const metadata::MetadataImage&)> conclude{};
+    std::move_only_function<Buffer(const metadata::MetadataImage&)> conclude{};
 };
 
 /// Whether only brokers and controllers send this request, for themselves.

@@ -71,7 +71,7 @@ struct Decision : Changes {
     /// Why a registration was refused, for the controller's log: the response has no field for it.
     std::string warning{};
     /// If set, the response waits until the requested handovers have ended, and this corrects it by the image of that time.
-    std::function<void(const metadata::MetadataImage&, Response&)> conclude{};
+    std::move_only_function<void(const metadata::MetadataImage&, Response&)> conclude{};
 };
 
 /// What one request may ask for, as in Kafka: more is refused instead of filling a batch.

@@ -74,7 +74,7 @@ Proposer::Proposer(Runtime& runtime,
                    raft::RaftDriver& raft,
                    const Settings& settings,
                    const raft::RaftOptions& options,
-                   std::function<void(const Changes&)> on_elections)
+                   std::move_only_function<void(const Changes&)> on_elections)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),

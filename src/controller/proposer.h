@@ -42,7 +42,7 @@ public:
              raft::RaftDriver& raft,
              const Settings& settings,
              const raft::RaftOptions& options,
-             std::function<void(const Changes&)> on_elections);
+             std::move_only_function<void(const Changes&)> on_elections);
 
     /// The node keeps it up to date (node/quorum/clock_watch.h). These two work without an epoch.
     [[nodiscard]] Clocks& clocks() { return clocks_; }
@@ -106,7 +106,7 @@ private:
     Controller& controller_;
     raft::RaftDriver& raft_;
     Logger* log_;
-    std::function<void(const Changes&)> on_elections_;
+    std::move_only_function<void(const Changes&)> on_elections_;
     audit::Queue* audit_ = nullptr;
     Instant next_warning_;
     MutationQuotas quotas_;
