@@ -53,4 +53,16 @@ Condition missing_store(const Tally& partitions) {
             .advice = "set ottla.remote.storage as on the other brokers, and restart it"};
 }
 
+bool is_checking_store(const Survey& survey) {
+    const auto is_down = [](const SurveyedBroker& one) {
+        return one.is_fenced || one.is_unreachable();
+    };
+    if (survey.has_lost_quorum() || std::ranges::any_of(survey.brokers, is_down)) return false;
+    return std::ranges::any_of(survey.views(), [](const auto* view) {
+        return std::ranges::any_of(view->ottla_conditions, [](const Condition& one) {
+            return one.text.starts_with(kStoreNotAccepted);
+        });
+    });
+}
+
 }  // namespace ottla::health

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 from harness import cli
+from local_cluster import is_ready, wait_until
 from tiered import consume, create, produce, three_nodes, wait_until_remote
 
 LINES = [f"{number:01000}" for number in range(2500)]
@@ -40,6 +41,30 @@ class StoreMove(unittest.TestCase):
             accepted = [new.name in path.read_text() for path in (new / ".ottla").glob("location-*")]
             self.assertEqual(accepted, [True] * 3)
         self.assertTrue(consume(cluster, "events") == LINES * 2)
+
+    def test_one_check_after_the_start_gets_the_verdict(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "old").mkdir()
+        cluster = self.enterContext(three_nodes(f"ottla.remote.storage={folder / 'old'}"))
+
+        def check_once(*command):
+            wait_until(lambda: all(map(is_ready, cluster.nodes)))
+            return cli(cluster, *command, check=False)
+
+        self.assertNotRegex(check_once("cluster", "health").stdout.decode(), "accepted|(nodes|backup) +weak")
+        for command in (("doctor",), ("cluster", "health")):
+            cluster.nodes[1].restart("stop")
+            done = check_once(*command)
+            self.assertEqual(done.returncode, 0, done.stdout)
+
+        for node in cluster.nodes:
+            node.stop()
+            node.overrides.append(f"ottla.remote.storage={folder / 'new'}")
+        shutil.copytree(folder / "old", folder / "new")
+        cluster.__enter__()
+        refused = check_once("cluster", "health")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(b"create a file named ottla-store", refused.stdout)
 
 
 if __name__ == "__main__":

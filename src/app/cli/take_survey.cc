@@ -5,6 +5,7 @@
 
 #include "app/cli/partition_states.h"
 #include "base/loopback.h"
+#include "health/backup.h"
 #include "health/cluster.h"
 
 namespace ottla::app {
@@ -14,6 +15,8 @@ namespace {
 constexpr Duration kSurveyTimeout = std::chrono::seconds(2);
 /// Longer than an election takes.
 constexpr Duration kQuorumTimeout = std::chrono::seconds(3);
+/// Longer than a broker takes to accept or refuse a store that responds.
+constexpr Duration kStoreTimeout = std::chrono::seconds(20);
 
 Task<Result<protocol::DescribeClusterResponse>> request_view(client::Connection& connection,
                                                              Instant deadline) {
@@ -43,6 +46,17 @@ bool knows_more(const protocol::DescribeClusterResponse& one,
                 const protocol::DescribeClusterResponse& other) {
     return std::pair(!Survey::has_no_controller(one), one.ottla_metadata_end) >
            std::pair(!Survey::has_no_controller(other), other.ottla_metadata_end);
+}
+
+/// A script that checks health once, as soon as the nodes are ready, gets the brokers' verdict on the store.
+Task<Result<Survey>> await_store_check(Session session, Instant deadline) {
+    constexpr Duration kPollInterval = std::chrono::milliseconds(200);
+    Runtime& runtime = session.client.runtime();
+    while (true) {
+        CO_TRY(Survey survey, co_await take_survey(session));
+        if (!health::is_checking_store(survey) || runtime.now() >= deadline) co_return survey;
+        CO_TRY_STATUS(co_await runtime.sleep_for(kPollInterval));
+    }
 }
 
 }  // namespace
@@ -86,14 +100,16 @@ Task<Result<Survey>> take_survey(Session session) {
 
 Task<Result<health::ClusterState>> survey_cluster(Session session) {
     health::ClusterState state;
-    CO_TRY(state.survey, co_await take_survey(session));
+    const Instant store_deadline =
+        session.client.runtime().now() + std::min(session.timeout, kStoreTimeout);
+    CO_TRY(state.survey, co_await await_store_check(session, store_deadline));
     if (!state.survey.has_lost_quorum()) {
         const Instant began = session.client.runtime().now();
         const auto quorum = co_await request_confirmed_quorum(session, source_of(state.survey));
         state.quorum =
             quorum ? Result<health::Quorum>(quorum->state) : std::unexpected(quorum.error());
         if (session.client.runtime().now() - began > std::chrono::seconds(1)) {
-            CO_TRY(state.survey, co_await take_survey(session));
+            CO_TRY(state.survey, co_await await_store_check(session, store_deadline));
         }
     }
     CO_TRY(state.partitions, co_await count_partitions(session, state.survey));

@@ -119,7 +119,7 @@ std::vector<health::Condition> inactive_protections(const metadata::MetadataImag
                      old_node(image, metadata::kSlowDisksLevel));
     }
     if (settings.text(setting::kOttlaBalancerMode) != "off")
-        warnings.add("the balancer replaces no lost replica", old_broker(image, 0));
+        warnings.add("the balancer may not replace lost replicas", old_node(image, 0));
     if (!image.acls.empty() && settings.text(setting::kAuthorizerClassName).empty()) {
         warnings.add(fmt::format("node {} does not enforce the cluster's ACLs", self.value()),
                      Obstacle{"it has no authorizer.class.name", "set that, and restart the node"});

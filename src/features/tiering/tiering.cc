@@ -17,6 +17,7 @@
 #include "features/tiering/read/replica_starter.h"
 #include "features/tiering/write/deleted_topics.h"
 #include "features/tiering/write/tiered_replicas.h"
+#include "health/backup.h"
 #include "shard/metadata_view.h"
 #include "shard/topic_creator.h"
 
@@ -177,7 +178,7 @@ private:
     [[nodiscard]] std::vector<std::string> problems() const override {
         std::vector<std::string> found = status_.problems();
         if (found.empty() && context_.guard->awaits_acceptance())
-            found.emplace_back("has not accepted the remote store yet, which takes a few seconds");
+            found.emplace_back(health::kStoreNotAccepted);
         std::ranges::move(context_.guard->problems(), std::back_inserter(found));
         return found;
     }

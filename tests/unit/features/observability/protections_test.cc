@@ -56,7 +56,7 @@ TEST_F(InactiveProtections, AKafkaBrokerHoldsBackOnlyWhatIsConfigured) {
     EXPECT_EQ(warnings(true), (Texts{"the trash is off, and a deleted topic is gone at once" + why,
                                      "the backup lacks the new records of some partitions" + why,
                                      "a slow disk keeps its leaderships" + why,
-                                     "the balancer replaces no lost replica" + why}));
+                                     "the balancer may not replace lost replicas" + why}));
     set("ottla.trash.retention.ms", "0");
     set("ottla.slow.disk.handover.enable", "false");
     set("ottla.balancer.mode", "off");
