@@ -7,7 +7,7 @@ import pathlib
 import re
 import unittest
 
-from harness import Broker, cli, free_port
+from harness import Broker, cli, free_port, run
 from local_cluster import Node, ask, wait_until
 
 KAFKA = pathlib.Path(__file__).resolve().parents[2] / "support/kafka/kafka.sh"
@@ -27,6 +27,7 @@ class KafkaFounder(Broker):
 
 class KafkaLeaves(unittest.TestCase):
     def test_it_holds_back_no_feature_and_no_upgrade_afterwards(self):
+        run("ip", "link", "set", "lo", "up")  # The suite has a network of its own.
         kafka = KafkaFounder()
         self.addCleanup(kafka.__exit__, None)
         self.assertTrue(kafka.spawn()[0].wait(240))

@@ -67,6 +67,9 @@ class ChangingNode(Broker):
 class ChangingCluster:
     """It begins with three nodes in a static quorum. `nodes` are its members, and `address` names them."""
 
+    # Clients outlive all their bootstrap servers here. After a full stop, librdkafka would try only those.
+    CLIENT_SETTINGS = {"metadata.recovery.strategy": "none"}
+
     def __init__(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ottla-procedures-"))
         self.store = self.folder / "store"

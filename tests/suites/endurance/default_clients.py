@@ -15,7 +15,7 @@ TIMEOUT_SECONDS = 120
 
 
 def settings(cluster):
-    return {"bootstrap.servers": cluster.address, "log_level": 0}
+    return {"bootstrap.servers": cluster.address, "log_level": 0} | getattr(cluster, "CLIENT_SETTINGS", {})
 
 
 class Writer:
@@ -42,6 +42,31 @@ class Writer:
         for _ in range(6):
             self.producer.produce(EXPIRING, bytes(10_000), partition=partition, on_delivery=self.on_delivery)
         assert self.producer.flush(TIMEOUT_SECONDS) == 0, "records are not acknowledged"
+        assert not self.errors, self.errors[:3]
+
+
+class LeaderAckWriter:
+    """Writes with acks=1 and without pauses, so that records are on their way at each change of leader. Its retries may
+    duplicate and reorder them."""
+
+    def __init__(self, cluster, topic):
+        self.producer = kafka.Producer(settings(cluster) | {"acks": 1, "linger.ms": 0})
+        self.topic, self.acknowledged, self.errors, self.count = topic, set(), [], 0
+
+    def on_delivery(self, error, message):
+        if error:
+            self.errors.append(error)
+        else:
+            self.acknowledged.add(message.value())
+
+    def step(self):
+        self.count += 1
+        self.producer.produce(self.topic, b"%d" % self.count, b"%d" % self.count, on_delivery=self.on_delivery)
+        self.producer.poll(0)
+        assert not self.errors, self.errors[:3]
+
+    def flush(self):
+        assert self.producer.flush(TIMEOUT_SECONDS) == 0, "records with acks=1 are not acknowledged"
         assert not self.errors, self.errors[:3]
 
 

@@ -98,7 +98,7 @@ class Procedures:
             run("cp", "-a", f"{disk}/__cluster_metadata-0", f"{node.log_dirs[0]}/")
         shutil.rmtree(disk)
         node.start()
-        self.cluster.run(f"config alter broker {node.number} --unset cordoned.log.dirs")
+        self.cluster.run(f"broker uncordon {node.number}")
         if is_new_voter:
             self.add_voter(node)
 

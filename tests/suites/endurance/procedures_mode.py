@@ -16,7 +16,7 @@ from limited_cluster import wait_for
 from planned_procedures import FIRST_NODES, Procedures, plan
 from replica_check import check_acknowledged, read_all, table_of
 
-PLAIN = "plain"
+PLAIN, LEADER_ACKS = "plain", "leader-acks"
 
 
 class ProceduresRun:
@@ -25,14 +25,14 @@ class ProceduresRun:
         self.contents, self.procedures = Contents(cluster), Procedures(cluster, self.own_chance(), say)
         self.pool, self.loops = concurrent.futures.ThreadPoolExecutor(4), []
         self.writing_ends, self.ends = threading.Event(), threading.Event()
-        self.writer = self.transactor = self.reader = None
+        self.writer = self.leader_ack_writer = self.transactor = self.reader = None
 
     def own_chance(self):
         return random.Random(self.chance.getrandbits(64))
 
-    def repeat(self, step, until):
+    def repeat(self, step, until, interval=0.3):
         def loop():
-            while not until.wait(0.3):
+            while not until.wait(interval):
                 step()
 
         self.loops.append(self.pool.submit(loop))
@@ -50,6 +50,7 @@ class ProceduresRun:
         cluster.start_all()
         cluster.wait_until_healthy()
         cluster.run(f"topic create {PLAIN} --partitions 3")
+        cluster.run(f"topic create {LEADER_ACKS} --partitions 3")
         cluster.run(f"topic create {clients.LEDGER} --partitions {clients.LEDGER_PARTITIONS} {TIERED}")
         cluster.run(f"topic create {clients.COMPACTED} --partitions 3 {COMPACTED}")
         expiring = "--config retention.ms=10000 --config segment.ms=5000 --config ottla.backup.enable=false"
@@ -63,6 +64,8 @@ class ProceduresRun:
         self.transactor = clients.Transactor(self.cluster, self.own_chance())
         self.reader = clients.GroupReader(self.cluster, "consumer")
         writing = [self.repeat(one.step, self.writing_ends) for one in (self.writer, self.transactor)]
+        self.leader_ack_writer = clients.LeaderAckWriter(self.cluster, LEADER_ACKS)
+        writing.append(self.repeat(self.leader_ack_writer.step, self.writing_ends, 0.005))
         reading = self.repeat(self.reader.step, self.ends)
         for name, *arguments in plan(self.own_chance()):
             began = time.monotonic()
@@ -77,6 +80,7 @@ class ProceduresRun:
         self.writing_ends.set()
         for loop in writing:
             loop.result()
+        self.leader_ack_writer.flush()
         acknowledged = self.writer.acknowledged.items()
         ledger = {value for (topic, _), values in acknowledged if topic == clients.LEDGER for value in values}
         wait_for(lambda: reading.done() or self.reader.seen == ledger, "the group has read the ledger")
@@ -85,9 +89,12 @@ class ProceduresRun:
         self.reader.consumer.close()
 
     def check_records(self, when):
-        found = read_all(self.cluster, [PLAIN, clients.LEDGER, clients.COMPACTED])
+        found = read_all(self.cluster, [PLAIN, LEADER_ACKS, clients.LEDGER, clients.COMPACTED])
         for place, values in self.writer.acknowledged.items():
             check_acknowledged(f"{when}: {place}", found[place], values)
+        kept = {value for (topic, _), rows in found.items() if topic == LEADER_ACKS for *_, value in rows}
+        lost = sorted(map(int, self.leader_ack_writer.acknowledged - kept))
+        assert not lost, f"{when}: {len(lost)} records with acks=1 are lost: {lost[:20]}"
         table = {key: value for key, (_, value) in table_of(found, clients.COMPACTED).items()}
         assert table == self.transactor.table, f"{when}: {clients.COMPACTED} has other keys or values"
 
@@ -137,7 +144,8 @@ class ProceduresRun:
         self.set_up()
         self.maintain()
         self.check_with_each_node_stopped()
-        self.say(f"{self.writer.count} records and {self.transactor.count} transactions are whole")
+        records = self.writer.count + self.leader_ack_writer.count
+        self.say(f"{records} records and {self.transactor.count} transactions are whole")
         self.contents.undelete()
         self.contents.check()
         self.say(f"{len(self.contents.deleted) - 1} topics are undeleted")
