@@ -302,6 +302,13 @@ CompletedTransaction ProducerState::marker_appended(const ProducerBatch& batch,
                               .aborted = aborted};
     if (done.first != kNoOffset) unreplicated_[done.first] = done.last;
     end_transaction(batch.producer, producer);
+    // Nobody retries the batches of an aborted transaction, so what follows a rejected one is a real gap. Without a
+    // known sequence, only the note of that batch keeps the next one from being stored.
+    if (aborted && !producer.window.empty()) {
+        std::erase_if(refused_, [&](const Refused& one) {
+            return one.producer == batch.producer && one.epoch == batch.epoch;
+        });
+    }
     producer.coordinator_epoch = coordinator_epoch;
     note_written(producer, batch);
     return done;

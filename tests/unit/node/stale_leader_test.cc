@@ -316,10 +316,9 @@ TEST_F(StaleLeader, ATransactionalBatchBehindARejectedOneGetsARetriableError) {
         const auto response = ask_node(kLeader, 12, request);
         return ErrorCode{response.responses.at(0).partition_responses.at(0).error_code};
     };
-    process(kFollower).kill();
-    world_.run_for(15s);
+    world_.network().block_both(host(kLeader), host(kFollower));
     ASSERT_EQ(write(0), ErrorCode::not_enough_replicas);
-    process(kFollower).start();
+    world_.network().heal_all();
     world_.run_for(15s);
     EXPECT_EQ(write(1), ErrorCode::kafka_storage_error);
     EXPECT_EQ(write(0), ErrorCode::none);

@@ -129,6 +129,11 @@ TEST(ProducerState, ATransactionalBatchBehindARejectedOneIsToldToRetryButAGapIsN
     EXPECT_EQ(state.check(in_transaction(15, 10)).error().code,
               ErrorCode::out_of_order_sequence_number)
         << "the rejected batch itself leaves a gap";
+    state.refused(in_transaction(10, 10));
+    (void)state.marker_appended(batch(-1, 1, 10), true, 0);
+    EXPECT_EQ(state.check(in_transaction(15, 11)).error().code,
+              ErrorCode::out_of_order_sequence_number)
+        << "the rejected batch was aborted, and is never retried";
 }
 
 TEST(ProducerState, SnapshotKeepsOneBatchAndOlderOnesCompleteTheWindow) {
