@@ -39,7 +39,8 @@ void load_offsets(benchmark::State& state) {
     for (auto _ : state) {
         ClusterFacts cluster;
         Groups groups{GroupSettings{}, cluster};
-        const auto end = replay_batches(log, Offset{0}, groups, codecs);
+        MalformedRecords malformed;
+        const auto end = replay_batches(log, Offset{0}, groups, codecs, malformed);
         if (!end || groups.offsets().size() != static_cast<size_t>(state.range(0))) {
             state.SkipWithError("not everything was loaded");
         }

@@ -40,10 +40,10 @@ groups:
         annotations:
           summary: "{{ $value }} partition(s) are offline: they have no leader and cannot be read or written"
       - alert: OttlaCoordinatorFailed
-        expr: max by (job, namespace, service, state_topic) (max_over_time(ottla_failed_coordinators[2m])) > 0
+        expr: max by (job, namespace, service, state_log) (max_over_time(ottla_failed_coordinators[2m])) > 0
         labels: {severity: page}
         annotations:
-          summary: "A coordinator cannot load its partition of {{ $labels.state_topic }}; `ottla cluster health` names it"
+          summary: "A coordinator cannot load its partition of {{ $labels.state_log }}; `ottla cluster health` names it"
       - alert: OttlaTooFewInSync
         expr: (max by (job, namespace, service) (ottla_cluster_under_min_isr_partitions) >= 0 or sum by (job, namespace, service) (ottla_under_min_isr_partitions)) > 0
         for: 1m

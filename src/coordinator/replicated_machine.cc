@@ -82,6 +82,10 @@ Status ReplicatedMachine::check_serving() const {
         return fail(ErrorCode::coordinator_load_in_progress,
                     "the coordinator is still loading its log");
     }
+    if (load_failure()) {
+        return fail(ErrorCode::not_coordinator,
+                    "the coordinator cannot load its log; see `ottla cluster health`");
+    }
     return std::unexpected(not_coordinator());
 }
 
@@ -328,17 +332,30 @@ Task<Status> ReplicatedMachine::load() {
 }
 
 Task<Result<Offset>> ReplicatedMachine::load_piece(Offset from) {
-    auto reading = log_.read(from, kPieceBytes);
-    const Result<Buffer> piece = co_await std::move(reading);
+    const Offset first = from;
+    Result<Buffer> piece = co_await log_.read(from, kPieceBytes);
+    // A read fails with this code only if no other in-sync replica has the batch.
+    const auto is_corrupt = [&piece] { return !piece && piece.error().code == ErrorCode::corrupt; };
+    while (phase_ == Phase::loading && is_corrupt() && terms_.skippable.contains(first)) {
+        from = from + 1;
+        co_await runtime_.yield();
+        piece = co_await log_.read(from, kPieceBytes);
+    }
     if (phase_ != Phase::loading) co_return from;
     MalformedRecords malformed{terms_.skippable};
+    if (is_corrupt()) malformed.failed_at = from;
+    if (from != first) {
+        malformed.skipped.push_back(
+            fmt::format("the data at offsets [{}, {}) is corrupt", first.value(), from.value()));
+    }
     const Result<Offset> next = piece ? replay_batches(*piece, from, machine_, codecs_, malformed)
                                       : std::unexpected(piece.error());
     for (const std::string& what : malformed.skipped)
         log(LogLevel::warning, what + "; it is skipped because of ottla.coordinator.skip.records");
     if (!load_error_) failing_since_ = runtime_.now();
     load_error_.reset();
-    if (!next) {
+    // A broker that has lost the partition learns that from the metadata, perhaps much later.
+    if (!next && next.error().code != ErrorCode::not_leader_or_follower) {
         load_error_ = LoadFailure{malformed.failed_at.value_or(from), next.error().detail,
                                   malformed.failed_at.has_value()};
     }

@@ -2,6 +2,7 @@
 """A coordinator that cannot load is reported, and the way out of RECOVERY.md loses only the malformed record."""
 
 import contextlib
+import pathlib
 import re
 import time
 import unittest
@@ -42,7 +43,7 @@ class CoordinatorFailure(unittest.TestCase):
 
     def failed(self, topic):
         page = Console(self.node.admin).request("GET", "/metrics")[-1].decode()
-        return int(re.search(f'ottla_failed_coordinators{{state_topic="{topic}"}} (.*)', page)[1])
+        return int(re.search(f'ottla_failed_coordinators{{state_log="{topic}"}} (.*)', page)[1])
 
     def expect_failure(self, topic, offset):
         """Returns the entry that health advises."""
@@ -80,6 +81,23 @@ class CoordinatorFailure(unittest.TestCase):
             self.assertEqual(offsets, [[1], [1], [2]])
             self.node.restart("kill")
 
+    def test_a_batch_that_is_corrupt_on_the_only_replica_is_given_up_alone(self):
+        for group in "bdf":
+            self.do(f"group reset-offsets {group} --topic t --to-offset 1 --execute")
+        self.node.stop()
+        (segment,) = pathlib.Path(self.node.data).glob("__consumer_offsets-0/*.log")
+        data = bytearray(segment.read_bytes())
+        data[len(data) // 2] ^= 0xFF
+        segment.write_bytes(data)
+        self.node.start()
+        entry = self.expect_failure("__consumer_offsets", 1)
+        with contextlib.closing(Connection(self.node.port)) as connection:
+            group = connection.call("ConsumerGroupDescribe", 1, {"group_ids": ["b"]})["groups"][0]
+        self.assertIn("cannot load", group["error_message"])
+        self.skip(entry)
+        wait_until(lambda: cli(self.node, "group", "list", check=False).returncode == 0)
+        self.assertEqual(re.findall(r"(?m)^(\w) +Empty", self.do("group list")), ["b", "f"])
+
     def test_an_open_transaction_of_a_failed_coordinator_is_not_taken_for_a_hanging_one(self):
         self.call("FindCoordinator", 1, {"key": "tx", "key_type": 1})
         init = {"transactional_id": "tx", "transaction_timeout_ms": 900_000}
@@ -91,7 +109,8 @@ class CoordinatorFailure(unittest.TestCase):
         offset = write_malformed(self.node, "__transaction_state")
         self.node.restart("stop")
         entry = self.expect_failure("__transaction_state", offset)
-        for line in ("list", "find-hanging", "find-hanging idle", "abort --topic t --partition 0 --start-offset 3 --force"):
+        abort = "abort --topic t --partition 0 --start-offset 3 --force"
+        for line in ("list", "find-hanging", "find-hanging idle", abort):
             said = self.do(f"txn {line}", 1)
             self.assertIn("incomplete", said)
             self.assertNotRegex(said, r"\nt +0")

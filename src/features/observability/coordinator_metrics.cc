@@ -45,7 +45,7 @@ Task<> add_coordinator_metrics(ShardMonitor& monitor,
         out.gauge("ottla_failed_coordinators",
                   "Partitions that this node leads whose coordinator cannot load.",
                   static_cast<double>(std::ranges::count_if(node.failed_coordinators, is_own)),
-                  label("state_topic", topic.name));
+                  label("state_log", topic.name));
     }
     add_group_states(out);
     Duration oldest_age{};

@@ -117,6 +117,8 @@ constexpr std::string_view kObeyedElsewhere[] = {
     "ottla.trash.retention.ms",
     // tests/integration/slow_disk_test.py
     "ottla.slow.disk.handover.enable",
+    // tests/integration/coordinator_failure_test.py
+    "ottla.coordinator.skip.records",
     // tests/integration/listeners_test.py and placement_test.py
     "cordoned.log.dirs",
     "listener.security.protocol.map",
