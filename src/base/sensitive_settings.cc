@@ -3,13 +3,33 @@
 
 #include <algorithm>
 
+#include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
 
 namespace ottla {
 namespace {
 
-/// A secret key can contain '/' and '@', so a login reaches to the last '@' of its URL.
+/// `url` begins behind its scheme. A secret key can contain '/' and '@', so a login reaches to the last '@'.
+std::string without_login(std::string_view url) {
+    constexpr std::string_view kSecretWords[] = {"credential", "key",       "pass", "secret",
+                                                 "sig=",       "signature", "token"};
+    std::string shown;
+    const size_t login_end = url.rfind('@');
+    const bool is_in_path = url.find_first_of("/?") < url.find_first_of(":@");
+    if (login_end != std::string_view::npos && !is_in_path) {
+        // The '@' may also belong to a secret in the query, which then continues behind it.
+        if (url.substr(0, login_end).contains('?')) return std::string(kHiddenValue);
+        shown = kHiddenValue;
+        url.remove_prefix(login_end);
+    }
+    const size_t query_start = std::min(url.find('?'), url.size());
+    const std::string query = ascii_lower(url.substr(query_start));
+    const auto is_in_query = [&query](std::string_view word) { return query.contains(word); };
+    if (std::ranges::none_of(kSecretWords, is_in_query)) return shown.append(url);
+    return shown.append(url.substr(0, query_start + 1)).append(kHiddenValue);
+}
+
 std::string hide_url_logins(std::string_view text, std::string_view url_ends) {
     constexpr std::string_view kSchemeEnd = "://";
     std::string shown;
@@ -19,11 +39,8 @@ std::string hide_url_logins(std::string_view text, std::string_view url_ends) {
         text.remove_prefix(at + kSchemeEnd.size());
         std::string_view url = text.substr(0, text.find(kSchemeEnd));
         url = url.substr(0, url.find_first_of(url_ends));
-        const size_t login_end = url.rfind('@');
-        const bool is_in_path = url.find('/') < url.find_first_of(":@");
-        if (login_end == std::string_view::npos || is_in_path) continue;
-        shown += kHiddenValue;
-        text.remove_prefix(login_end);
+        shown += without_login(url);
+        text.remove_prefix(url.size());
     }
     return shown.append(text);
 }

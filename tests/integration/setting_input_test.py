@@ -60,6 +60,7 @@ class SettingInput(unittest.TestCase):
         for line in (
             f"ottla.remote.storage=s3://KEY:{SECRET}@bucket",
             f"ottla.remote.storage=s3://KEY:a/b@{SECRET}/c@bucket/prefix",
+            f"ottla.remote.storage=s3://bucket?access_key=KEY&secret_key={SECRET}",
             f"ottla.rest.listener=https://user:{SECRET}@127.0.0.1:1",
             f"num.partitions=http://user:{SECRET}@host",
             f"num.partitions=x {SECRET}\nottla.sensitive.settings=num.partitions",
@@ -78,6 +79,8 @@ class SettingInput(unittest.TestCase):
                 self.assertEqual(("KAFKA_COMPRESSION_TYPE" in log, "gzip" in log), (codec == "gzip", False))
         said = self.with_file("config check --strict", "", 0, KAFKA_COMPRESSION_TYPE="gzip")
         self.assertIn("KAFKA_COMPRESSION_TYPE sets compression.type", said)
+        for switch in ("KAFKA_OTTLA_ENVIRONMENT_ENABLE", "KAFKA_CFG_OTTLA_ENVIRONMENT_ENABLE"):
+            self.with_file("config check --strict", "", 0, KAFKA_COMPRESSION_TYPE="none", **{switch: "False"})
 
     def test_an_error_names_its_variable_and_the_way_to_ignore_it(self):
         for name, value in {
@@ -85,6 +88,9 @@ class SettingInput(unittest.TestCase):
             "KAFKA_CFG_NUM_PARTITIONS": "many",
             "KAFKA_BROKER_RACK": "\\u12",
             "KAFKA_INTER_BROKER_LISTENER_NAME": "NOWHERE",
+            "KAFKA_LISTENERS": "no-address",
+            "KAFKA_CONFIG_PROVIDERS": "vault",
+            "KAFKA_OTTLA_MIRROR_DR_CLIENT_ID": "copy",
             "KAFKA_SSL_KEY_CREDENTIALS": "no-such-file",
         }.items():
             with self.subTest(name):

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <set>
 
@@ -201,6 +202,9 @@ Result<std::set<std::string>> resolve(const Sources& sources, std::vector<Entry>
 
 constexpr std::string_view kHowToIgnoreVariables =
     "to ignore such variables, set ottla.environment.enable=false";
+/// These variables set ottla.environment.enable itself, and the later one wins.
+constexpr std::array kVariablesOfSwitch{"KAFKA_CFG_OTTLA_ENVIRONMENT_ENABLE",
+                                        "KAFKA_OTTLA_ENVIRONMENT_ENABLE"};
 
 /// Whether `text` has the whole name, and not only a longer one that contains it.
 bool mentions_setting(std::string_view text, std::string_view name) {
@@ -219,9 +223,10 @@ bool mentions_setting(std::string_view text, std::string_view name) {
 bool uses_variables(const Sources& sources, const KeyValues& of_file, const KeyValues& overrides) {
     Entries entries;
     entries.add(of_file, Settings::Source::file, "");
-    if (const auto own = sources.environment.find("KAFKA_OTTLA_ENVIRONMENT_ENABLE");
-        own != sources.environment.end())
-        entries.set(setting::kOttlaEnvironmentEnable.name, own->second);
+    for (const char* const name : kVariablesOfSwitch) {
+        if (const auto own = sources.environment.find(name); own != sources.environment.end())
+            entries.set(setting::kOttlaEnvironmentEnable.name, own->second);
+    }
     entries.add(overrides, Settings::Source::command_line, "");
     return ascii_lower(entries.text(setting::kOttlaEnvironmentEnable.name)) != "false";
 }
@@ -247,13 +252,17 @@ Status add_variables(const Sources& sources,
     return {};
 }
 
+bool takes_effect(std::string_view key) {
+    const Setting* const row = find_broker_setting(key);
+    return row != nullptr ? row->honoured() : is_setting(key);
+}
+
 /// A variable that was meant for an application is easy to overlook beside a file.
 std::vector<std::string> variable_notes(const VariableNames& variables) {
     std::vector<std::string> notes;
     for (const auto& [key, variable] : variables) {
-        const Setting* const row = find_broker_setting(key);
-        if (!is_setting(key) || (row != nullptr && !row->honoured())) continue;
-        notes.push_back(fmt::format("the environment variable {} sets {}", variable, key));
+        if (takes_effect(key))
+            notes.push_back(fmt::format("the environment variable {} sets {}", variable, key));
     }
     return notes;
 }
@@ -307,7 +316,7 @@ Result<Collected> collect(const Sources& sources) {
         // Kafka's scripts pass KAFKA_OPTS to the broker everywhere, and it refers to the other three.
         std::erase_if(environment, [](const auto& one) {
             return one.first != "KAFKA_OPTS" && one.first != "HOME" && one.first != "USER" &&
-                   one.first != "PWD" && one.first != "KAFKA_OTTLA_ENVIRONMENT_ENABLE";
+                   one.first != "PWD" && std::ranges::count(kVariablesOfSwitch, one.first) == 0;
         });
     }
     TRY_STATUS(add_variables(sources, environment, of_file, collected));
@@ -341,18 +350,27 @@ Error explain_configuration_error(Error error,
                                   const VariableNames& variables) {
     error.detail = sensitive.scrubbed(error.detail);
     std::vector<std::string> origins;
+    std::set<std::string_view> in_effect;
     for (const auto& [key, variable] : variables) {
+        if (variable == "KAFKA_OPTS") continue;  // It cannot be ignored.
+        if (takes_effect(key)) in_effect.insert(variable);
         // The error for a listener's setting may have only the general name.
         const Setting* const general = find_listener_setting(key);
         const bool is_mentioned =
             mentions_setting(error.detail, key) ||
             (general != nullptr && mentions_setting(error.detail, general->name));
-        if (is_mentioned && (is_setting(key) || key == "zookeeper.connect") &&
-            variable != "KAFKA_OPTS")
+        if (is_mentioned && (is_setting(key) || key == "zookeeper.connect"))
             origins.push_back(fmt::format("{} comes from the variable {}", key, variable));
     }
-    if (!origins.empty())
+    if (!origins.empty()) {
         error.detail += fmt::format(" ({}; {})", fmt::join(origins, ", "), kHowToIgnoreVariables);
+    } else if (!in_effect.empty()) {
+        // An error about a directory or an address names no setting.
+        error.detail += fmt::format(
+            " (variables in effect: {}; if they are meant for another program, set "
+            "ottla.environment.enable=false)",
+            fmt::join(in_effect, ", "));
+    }
     return error;
 }
 

@@ -164,10 +164,16 @@ Result<std::string> read_mirror_login(const std::string& origin,
 }
 
 Status load_mirror_sources(Configured& configured) {
-    TRY(const auto mirrors, properties_by_mirror(configured.of_mirrors));
-    for (const auto& [name, properties] : mirrors)
-        TRY_STATUS(load_mirror_source(name, properties, configured));
-    return {};
+    const auto load = [&configured]() -> Status {
+        TRY(const auto mirrors, properties_by_mirror(configured.of_mirrors));
+        for (const auto& [name, properties] : mirrors)
+            TRY_STATUS(load_mirror_source(name, properties, configured));
+        return {};
+    };
+    Status loaded = load();
+    if (loaded) return loaded;
+    return std::unexpected(explain_configuration_error(
+        std::move(loaded).error(), SensitiveSettings(configured.settings), configured.variables));
 }
 
 }  // namespace ottla::app

@@ -31,7 +31,7 @@ TEST(MountedSecrets, AreReadAsKafkasImageReadsThem) {
 TEST(MountedSecrets, AFileThatIsNotThereIsNamed) {
     const auto values = mounted_secrets({{"KAFKA_SSL_KEY_CREDENTIALS", "gone"}}, read);
     ASSERT_FALSE(values);
-    EXPECT_EQ(values.error().detail, "/etc/kafka/secrets/gone");
+    EXPECT_EQ(values.error().detail, "KAFKA_SSL_KEY_CREDENTIALS: /etc/kafka/secrets/gone");
     EXPECT_TRUE(mounted_secrets({{"KAFKA_OPTS", "-Xmx1G"}}, read)->empty());
 }
 
