@@ -15,6 +15,7 @@ import unittest
 import tiered
 from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
 from console_client import AUTHORIZER, Node, SecuredCluster
+from coordinator_failure_test import write_malformed
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from harness import OTTLA, cli, free_port
 from load_views_test import SMALL, create_queue, make_dead_letters
@@ -340,6 +341,32 @@ class Failures(BrowserTest):
         page.screenshot(path=SCREENSHOTS / "history-two-down.png", full_page=True)
         first.kill()
         self.see("does not respond")
+
+
+class Warnings(BrowserTest):
+    def test_the_preview_warns_of_removing_the_last_acl_where_none_means_everyone(self):
+        settings = "ottla.console.writable=true", "super.users=User:ANONYMOUS", "allow.everyone.if.no.acl.found=true"
+        node = self.enterContext(Node(AUTHORIZER, *settings))
+        cli(node, "acl", "allow", "bob", "read", "topic:alone", "topic:pay.eu")
+        cli(node, "acl", "allow", "eve", "read", "topic:pay*")
+        for resource, warnings in (("alone", 1), ("pay.eu", 0)):
+            page = self.open(node, "acls")
+            self.row(resource).get_by_role("button", name="Delete").click()
+            self.see(resource, within="dialog")
+            expect(page.locator("dialog").get_by_text("This can widen access")).to_have_count(warnings)
+
+    def test_a_list_says_that_a_coordinator_cannot_load(self):
+        node = self.enterContext(Node("offsets.topic.num.partitions=1"))
+        cli(node, "topic", "create", "t")
+        cli(node, "group", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
+        offset = write_malformed(node, "__consumer_offsets")
+        node.restart("stop")
+        self.open(node, "groups")
+        self.see("This list is incomplete", "__consumer_offsets-0")
+        self.go("groups", "g")
+        self.see("cannot load")
+        self.go()
+        self.see(f"cannot load at offset {offset}")
 
 
 class Login(BrowserTest):

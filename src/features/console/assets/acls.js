@@ -132,9 +132,13 @@ function widerAccessWarning({ acls, allowsWithoutAcls }, removed, ...added) {
       ? removed.resourceName.startsWith(resourceName)
       : resourceName === "*" || (resourceName === removed.resourceName && removed.patternType === LITERAL));
   const staying = [...acls.filter((acl) => sentence(acl) !== sentence(removed)), ...added];
-  if (allowsWithoutAcls === false || staying.some(covers)) return false;
+  if (allowsWithoutAcls === false || staying.some(covers)) return undefined;
   const condition = `${allowsWithoutAcls ? "Since" : "If"} allow.everyone.if.no.acl.found is true`;
-  return notice("warn", title, `This is the resource's last ACL. ${condition}, everyone may then do everything with it.`);
+  return notice(
+    "warn",
+    title,
+    `This is the resource's last ACL. ${condition}, everyone may then do everything with it.`,
+  );
 }
 
 /** @param {Message} acl the first values */

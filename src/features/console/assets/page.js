@@ -85,5 +85,8 @@ export async function attempt(load) {
   );
   if (cluster.failedCoordinators.size === 0) return missing;
   const failed = [...cluster.failedCoordinators].join(", ");
-  return [...missing, notice("bad", "This list is incomplete", `The coordinator of ${failed} cannot load: see Health.`)];
+  return [
+    ...missing,
+    notice("bad", "This list is incomplete", `The coordinator of ${failed} cannot load: see Health.`),
+  ];
 }
