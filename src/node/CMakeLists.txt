@@ -14,6 +14,6 @@ ottla_module(node PROTOCOL COLD
         membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
     UNIT membership/disk_speed.cc
     UNIT membership/handover_relay.cc membership/slow_disk_watch.cc
-    UNIT partitions/folder_copy.cc partitions/pending_space.cc partitions/trash.cc partitions/trash_moves.cc
+    UNIT partitions/folder_copy.cc partitions/pending_space.cc partitions/trash.cc partitions/trash_mover.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc
         listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc)

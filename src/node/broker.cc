@@ -177,7 +177,7 @@ private:
     Task<> give_up_waiting() { co_return node_->lifecycle().retries().end(); }
     Task<> start_finishing_recovery() {
         co_return node_->storage().start_finishing_recovery(
-            [this] { node_->trash().allow_moves(); });
+            [this] { node_->trash().mover().allow(); });
     }
     Task<bool> were_logs_closed() const { co_return node_->storage().directories().was_any_clean(); }
     Task<health::NodeState> control_health() const {

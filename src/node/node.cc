@@ -31,7 +31,7 @@ Node::Node(broker::NodeFacts& facts,
                control_,
                [this](const Uuid& id) {
                    partitions_.placement().avoid_directory(id);
-                   partitions_.trash().avoid_directory(id);
+                   partitions_.trash().mover().avoid_directory(id);
                    membership_.lost(id);
                }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),

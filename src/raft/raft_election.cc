@@ -33,8 +33,7 @@ void Raft::begin() {
     } else if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
             "the metadata log is empty and ottla.allow.new.cluster=false, or its disk was "
-            "replaced: "
-            "waiting for a controller that has the cluster's metadata");
+            "replaced: waiting for a controller that has the cluster's metadata");
     } else if (founding_needs_all_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
             "the metadata log is empty and ottla.new.cluster.requires.all.voters=true: a new "

@@ -20,7 +20,8 @@ Task<Status> copy_file(const broker::Services& services,
                        Background& background,
                        storage::DirectorySync& syncs,
                        std::string from,
-                       std::string to) {
+                       std::string to,
+                       const std::function<bool()>& is_wanted) {
     CO_TRY(const auto source, co_await syncs.files().open(from, {}));
     CO_TRY(const auto target, co_await syncs.files().open(to, {.write = true, .create = true}));
     for (uint64_t position = 0; position < source->opened_size();) {
@@ -28,6 +29,7 @@ Task<Status> copy_file(const broker::Services& services,
         const Duration pause = co_await services.log_moves.throttle(length);
         if (pause > Duration() || background.is_stopped())
             CO_TRY_STATUS(co_await background.sleep_for(pause));
+        if (!is_wanted()) co_return fail(ErrorCode::cancelled, "the copy is no longer needed");
         BlockRef block = make_block(length);
         CO_TRY(const size_t read, co_await source->read(position, length, block));
         if (read != length) co_return fail(ErrorCode::io_error, from + " has become shorter");
@@ -45,13 +47,14 @@ Task<Status> copy_folder(const broker::Services& services,
                          Background& background,
                          storage::DirectorySync& syncs,
                          std::string from,
-                         std::string to) {
+                         std::string to,
+                         std::function<bool()> is_wanted) {
     CO_TRY(const auto entries, co_await syncs.files().list(from));
     CO_TRY_STATUS(co_await syncs.files().make_directory(to));
     for (const DirectoryEntry& entry : entries) {
         CO_TRY_STATUS(co_await copy_file(services, background, syncs,
                                          storage::join_path(from, entry.name),
-                                         storage::join_path(to, entry.name)));
+                                         storage::join_path(to, entry.name), is_wanted));
     }
     co_return co_await syncs.sync_folder(to);
 }

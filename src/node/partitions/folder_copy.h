@@ -2,6 +2,7 @@
 // Copies the folder of a kept log (storage/directory/kept_log.h) into another log directory.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/background.h"
@@ -11,11 +12,13 @@
 namespace ottla::node {
 
 /// Creates the folder `to`, and makes it durable with the files of `from`. `syncs` belongs to the log directory of
-/// `to`. It keeps to the throttle of moves between directories, and fails once `background` is stopped.
+/// `to`. It keeps to the throttle of moves between directories, and fails once `background` is stopped
+/// or `is_wanted` returns false.
 Task<Status> copy_folder(const broker::Services& services,
                          Background& background,
                          storage::DirectorySync& syncs,
                          std::string from,
-                         std::string to);
+                         std::string to,
+                         std::function<bool()> is_wanted);
 
 }  // namespace ottla::node

@@ -68,7 +68,8 @@ Trash::Trash(const broker::Services& services, Logger& log)
       size_(services.metrics.gauge("ottla_trash_logs",
                                    "Logs that this broker keeps in its trash, or has set aside.")),
       changed_(runtime_),
-      background_(runtime_) {}
+      background_(runtime_),
+      mover_(services, log, background_, *this) {}
 
 void Trash::found(const std::vector<storage::KeptLog>& logs,
                   const std::vector<storage::ServedDirectory>& directories) {
@@ -80,8 +81,9 @@ void Trash::found(const std::vector<storage::KeptLog>& logs,
 
 void Trash::add(const storage::KeptLog& log, Instant planned_at) {
     if (directories_.contains(log.log_dir))
-        entries_.insert_or_assign({key_of(log), log.log_dir},
-                                  Entry{.log = log, .planned_at = planned_at});
+        entries_.insert_or_assign(
+            {key_of(log), log.log_dir},
+            Entry{.log = log, .planned_at = planned_at, .serial = ++last_serial_});
 }
 
 void Trash::follow(metadata::ImagePtr image, bool may_have_changed) {
@@ -179,6 +181,23 @@ Task<std::vector<Trash::Key>> Trash::keys_of(Uuid topic) {
     co_return keys;
 }
 
+std::optional<IdleLog> Trash::idle_log(const Key& key) const {
+    const auto found = entries_.find(key);
+    if (found == entries_.end() || claimed_.contains(key.first) || arriving_.contains(key.first) ||
+        state_of(found->second) == TrashState::purging)
+        return std::nullopt;
+    const Entry& entry = found->second;
+    return IdleLog{entry.log, entry.serial,
+                   entry.details.transform([](const Details& one) { return one.log; })};
+}
+
+void Trash::relocate(const Key& key, const std::string& target) {
+    Entry moved = std::move(entries_.extract(key).mapped());
+    moved.log.log_dir = target;
+    if (moved.details) moved.details->log.directory = directories_.at(target).directory_id;
+    entries_.try_emplace({key.first, target}, std::move(moved));
+}
+
 // Listing.
 
 health::Tally Trash::unexplained() const {
@@ -242,7 +261,7 @@ std::optional<broker::TrashListing::value_type> Trash::describe(
         if (!entry.is_read) topic.is_busy = true;
         if (!entry.details || own == TrashState::purging) continue;
         ListedLog& log = topic.logs.emplace_back(entry.details->log);
-        log.is_moving = should_move(at->first, targets);
+        log.is_moving = mover_.should_move(at->first, targets);
         topic.since_ms = entry.details->since.value();
         topic.partitions = std::min(log.partition, metadata::kMaxTrashPartitions) + 1;
         const auto index = static_cast<size_t>(log.partition);
@@ -287,7 +306,7 @@ Task<broker::TrashListing> Trash::list(Uuid held) {
     auto read = [this, &keys](size_t i) { return read_details(keys[i]); };
     (void)co_await fan_out(runtime_, keys.size(), kParallelFolders, read);
     TimeSlice slice(runtime_);
-    const std::vector<std::string> targets = move_targets();
+    const std::vector<std::string> targets = mover_.targets();
     for (const Uuid& id : ids) {
         if (auto topic = describe(id, targets)) listing.push_back(*std::move(topic));
         if (slice.is_over()) co_await slice.yield();
@@ -315,8 +334,7 @@ Task<> Trash::run() {
             if (left >= 0) interval = std::min(interval, until_pressed);
         }
         for (auto& [path, pending] : pending_space_) pending.end_removal();
-        if (may_move_ && !is_moving_ && !entries_.empty() && !move_targets().empty())
-            background_.spawn(move_all());
+        if (!entries_.empty()) mover_.check();
         size_.set(std::ssize(entries_));
         const Instant next =
             entries_.empty() ? kNever : std::min(next_check_, runtime_.now() + interval);
@@ -350,7 +368,8 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     if (state == TrashState::deleted) {
         const Result<bool> stays = co_await drop_local_records(log);
         found = entries_.find(key);
-        if (stays == true && found != entries_.end()) found->second = Entry{log, {}};
+        if (stays == true && found != entries_.end())
+            found->second = Entry{.log = log, .serial = ++last_serial_};
         if (stays == true) co_return Status();
     }
     storage::DirectorySync syncs(services_.ports.files, directories_.at(log.log_dir).sync_state);

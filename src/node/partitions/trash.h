@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Trash: the logs that this broker has set aside (storage/directory/kept_log.h). It lives on the
 // control shard. The PartitionManager moves logs in and out, and this class lists and removes them.
-// It also moves them from a cordoned directory to another one, so that the disk can be taken out of use.
 //
 // Invariants:
 //   - An unexplained log is removed only after the metadata has recorded `topic purge` of its id.
@@ -9,7 +8,6 @@
 //   - For disk space, a tiered log loses only what is not in the remote store.
 //   - Space that is on its way counts as free: that of removed logs, and of older ones that are arriving.
 //   - No log is removed while a partition claims it.
-//   - A log that moves has its name in the new directory, durably and whole, before it loses it in the old one.
 #pragma once
 
 #include <map>
@@ -23,6 +21,7 @@
 #include "contracts/node_view.h"
 #include "node/partitions/partition_work.h"
 #include "node/partitions/pending_space.h"
+#include "node/partitions/trash_mover.h"
 #include "ottla/metrics.h"
 #include "storage/directory/kept_log.h"
 
@@ -42,13 +41,7 @@ public:
                const std::vector<storage::ServedDirectory>& directories);
     /// After the partitions of `image` have made their claims, and before its file work starts.
     void follow(metadata::ImagePtr image, bool may_have_changed);
-    /// Once the start has removed the leftovers of the last run, which the folder of a copy looks like.
-    void allow_moves() {
-        may_move_ = true;
-        changed_.notify_all();
-    }
-    /// It has failed, so no log moves there.
-    void avoid_directory(const Uuid& id) { failed_.insert(id); }
+    TrashMover& mover() { return mover_; }
     Task<> close() { return background_.close(); }
 
     /// Logs a warning. The log gets a new topic id if its own is in use, the same on every broker.
@@ -72,6 +65,21 @@ public:
     Task<broker::TrashListing> list(Uuid held);
     [[nodiscard]] health::Tally unexplained() const;
 
+    /// Those that are online, by path.
+    [[nodiscard]] const std::map<std::string, storage::ServedDirectory>& directories() const {
+        return directories_;
+    }
+    /// How much more may be written to a directory before the trash has to give way.
+    Task<int64_t> headroom(std::string log_dir);
+    /// Those of one topic, or all if `topic` is zero.
+    Task<std::vector<TrashKey>> keys_of(Uuid topic);
+    [[nodiscard]] bool contains(const TrashKey& key) const { return entries_.contains(key); }
+    Task<Status> read_details(TrashKey key);
+    /// Nothing if it is gone, or is being undeleted, replaced or purged.
+    [[nodiscard]] std::optional<IdleLog> idle_log(const TrashKey& key) const;
+    /// From now on, the durable copy in `target` is the log.
+    void relocate(const TrashKey& key, const std::string& target);
+
 private:
     using ListedLog = protocol::DescribeLogDirsResponse::OttlaTrashLog;
     /// What its files say. They are read for the first listing.
@@ -89,26 +97,19 @@ private:
         bool is_being_removed = false;
         /// When it began to arrive. Zero if it was found at the start.
         Instant planned_at{};
-        /// A copy of exactly this entry is being made.
-        bool is_being_copied = false;
-        /// After a move has failed.
-        Instant next_move{};
+        uint64_t serial = 0;
     };
     struct Arrival {
         std::string log_dir;
         /// kNever for an unexplained log, which never makes space.
         Instant planned_at;
     };
-    /// The topic id, the partition and the log directory.
-    using Key = std::pair<broker::PartitionKey, std::string>;
+    using Key = TrashKey;
 
     void add(const storage::KeptLog& log, Instant planned_at = {});
     [[nodiscard]] TrashState state_of(const Entry& entry) const;
-    Task<Status> read_details(Key key);
     [[nodiscard]] std::optional<broker::TrashListing::value_type> describe(
         const Uuid& id, const std::vector<std::string>& targets) const;
-    /// Those of one topic, or all if `topic` is zero.
-    Task<std::vector<Key>> keys_of(Uuid topic);
 
     Task<> run();
     [[nodiscard]] bool may_remove(const Key& key, bool needs_space) const;
@@ -120,29 +121,11 @@ private:
     Task<Result<DiskSpace>> measure(std::string log_dir);
     /// When the oldest deleted log began to arrive that is still worth waiting for, or kNever.
     [[nodiscard]] Instant oldest_arrival(const std::string& log_dir) const;
-    /// How much more may be written to a directory before the trash has to give way.
-    Task<int64_t> headroom(std::string log_dir);
     /// Removing fewer bytes would not relieve the disk.
     Task<int64_t> min_useful_bytes(std::string log_dir);
     /// Removes deleted topics, oldest first and small ones last, until there is headroom. Returns
     /// the headroom, which is negative only if nothing more is worth removing now.
     Task<int64_t> make_space(std::string log_dir);
-
-    /// The directories that take the logs of cordoned ones. Empty if none is cordoned.
-    [[nodiscard]] std::vector<std::string> move_targets() const;
-    [[nodiscard]] bool should_move(const Key& key, const std::vector<std::string>& targets) const;
-    Task<> move_all();
-    Task<Status> try_move(Key key);
-    /// The one that has this very log already, or else the one with the most headroom.
-    Task<Result<std::string>> choose_target(Key key,
-                                            ListedLog source,
-                                            std::vector<std::string> targets);
-    Task<Status> move(Key key, std::string target);
-    [[nodiscard]] bool is_still_copied(const Key& key) const;
-    /// Renames the folder first, so that a crash leaves no part of a log.
-    Task<Status> discard(storage::KeptLog log);
-    /// A new name for a folder that the next start removes.
-    [[nodiscard]] std::string scratch_path(const storage::KeptLog& log) const;
 
     const broker::Services& services_;
     Runtime& runtime_;
@@ -161,15 +144,11 @@ private:
     std::map<Uuid, Instant> held_;
     /// A log may have become removable.
     bool is_check_due_ = false;
-    bool may_move_ = false;
-    bool is_moving_ = false;
-    std::set<Uuid> failed_;
-    /// Of the logs that are being copied.
-    int64_t moving_bytes_ = 0;
-    Instant next_move_warning_{};
+    uint64_t last_serial_ = 0;
     Instant next_check_ = kNever;
     Event changed_;
     Background background_;
+    TrashMover mover_;
 };
 
 }  // namespace ottla::node
