@@ -33,7 +33,7 @@ bool can_replace(const Copy& staying, const Copy& leaving) {
 struct PartitionCopies {
     std::vector<const Copy*> leaving;
     std::vector<const Copy*> staying;
-    std::vector<int32_t> retiring;
+    std::vector<Place> retiring;
     bool has_complete = false;
 
     [[nodiscard]] bool is_lost() const {
@@ -46,15 +46,17 @@ struct PartitionCopies {
 
 std::map<int32_t, PartitionCopies> by_partition(const Topic& topic,
                                                 const Places& leaving,
-                                                const std::set<int32_t>& retiring) {
+                                                const Places& retiring) {
     std::map<int32_t, PartitionCopies> partitions;
     for (const Copy& copy : topic.copies) {
         PartitionCopies& one = partitions[copy.partition];
         one.has_complete = one.has_complete || copy.is_complete;
         if (is_leaving(leaving, copy.place)) {
             one.leaving.push_back(&copy);
-        } else if (retiring.contains(copy.place.broker)) {
-            one.retiring.push_back(copy.place.broker);
+        } else if (retiring.contains({copy.place.broker})) {
+            one.retiring.push_back({copy.place.broker});
+        } else if (retiring.contains(copy.place)) {
+            one.retiring.push_back(copy.place);
         } else {
             one.staying.push_back(&copy);
         }
@@ -93,7 +95,7 @@ void judge_metadata(const Holdings& holdings, Verdict& verdict) {
     for (const int32_t voter : holdings.voters) {
         if (verdict.leaving.contains({voter})) {
             verdict.leaving_voters.push_back(voter);
-        } else if (!holdings.retiring.contains(voter)) {
+        } else if (!holdings.retiring.contains({voter})) {
             ++verdict.staying_voters;
         }
     }
@@ -174,9 +176,9 @@ std::vector<std::string> describe(const Verdict& verdict) {
     add_sentences(lines, verdict.lost,
                   [&](const Finding& one) { return loss_sentence(verdict, one); });
     if (!verdict.retiring.empty())
-        lines.push_back(fmt::format(
-            "the copies on broker {} do not count, because it is cordoned or decommissioned",
-            fmt::join(verdict.retiring, ", ")));
+        lines.push_back(
+            fmt::format("the copies on {} do not count, because of a cordon or a decommission",
+                        to_string(verdict.retiring)));
     add_sentences(lines, verdict.unseen, [&](const Finding& one) {
         return fmt::format(
             "no running broker has all of {}, but {} may: to undelete it, keep the disks, and "

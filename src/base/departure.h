@@ -3,8 +3,10 @@
 // replicas, deleted topics in the trash, logs that were set aside, and the metadata log. The commands get their
 // Holdings from the brokers (client/departure.h), and the balancer from the metadata and the heartbeats.
 //
+// It does not cover a journal that was set aside, the audit outbox or the console's history.
+//
 // Invariants:
-//   - Only a known copy counts as staying, and none on a broker that is itself about to leave.
+//   - Only a known copy counts as staying, and none in a place that is itself about to leave.
 //   - An unknown place is named, but is never the reason for `lost`.
 // pure
 #pragma once
@@ -54,8 +56,8 @@ struct Holdings {
     std::vector<Topic> topics;
     /// The places that could not be examined, each with the reason.
     std::map<Place, std::string> unknown;
-    /// The brokers that are decommissioned, or cordoned as a whole.
-    std::set<int32_t> retiring;
+    /// The places that are decommissioned or cordoned.
+    Places retiring;
     std::vector<int32_t> voters;
     /// The directories that have the metadata log of their node.
     Places metadata_logs;
@@ -81,8 +83,8 @@ struct Verdict {
     /// Deleted topics without a known complete copy, while a leaving place is unknown.
     std::vector<Finding> unseen;
     std::map<Place, std::string> unknown;
-    /// Other retiring brokers that have copies of what is `lost`.
-    std::set<int32_t> retiring;
+    /// Other retiring places that have copies of what is `lost`.
+    Places retiring;
     /// The leaving directories that have the metadata log of a node which stays.
     Places metadata_logs;
     /// The voters that leave, and how many others are not retiring.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -31,10 +32,13 @@ public:
         if (!listing) return note_timeout(broker, listing.error());
         for (const auto& directory : listing->results) {
             const Place place{broker, directory.log_dir};
-            if (!is_leaving(place)) continue;
             for (const auto& topic : directory.topics) {
-                for (const auto& log : topic.partitions)
-                    logs_[{topic.name, log.partition_index, broker}] = place;
+                for (const auto& log : topic.partitions) {
+                    const auto [found, is_new] =
+                        logs_.try_emplace({topic.name, log.partition_index, broker}, place);
+                    // A log that is moving is in two directories.
+                    if (!is_new && is_leaving(place)) found->second = place;
+                }
             }
         }
     }
@@ -51,29 +55,37 @@ public:
         for (const auto& listed : listing->ottla_trash) add_kept_topic(broker, listed, paths);
     }
 
-    void add_assignments(const protocol::MetadataResponse& metadata) {
+    void add_assignments(int32_t broker, const protocol::MetadataResponse& metadata) {
+        const auto unknown = survey_.holdings.unknown.lower_bound({broker});
+        const bool lists_all =
+            unknown == survey_.holdings.unknown.end() || unknown->first.broker != broker;
         for (const auto& listed : metadata.topics) {
             departure::Topic topic{.name = listed.name.value_or(""), .id = listed.topic_id};
             for (const auto& partition : listed.partitions) {
-                for (const int32_t broker : partition.replica_nodes) {
-                    if (!brokers_.contains(broker)) continue;
-                    auto log = logs_.extract({topic.name, partition.partition_index, broker});
-                    topic.copies.push_back(
-                        {log ? std::move(log.mapped()) : Place{broker}, partition.partition_index});
-                }
+                if (std::ranges::count(partition.replica_nodes, broker) == 0) continue;
+                auto log = logs_.extract({topic.name, partition.partition_index, broker});
+                // It was created or undeleted after the listing, perhaps in a directory that leaves.
+                if (!log && lists_all && !leaving_.contains({broker}))
+                    unsettle(fmt::format("broker {} has not opened the log of {}-{}", broker,
+                                         topic.name, partition.partition_index));
+                topic.copies.push_back(
+                    {log ? std::move(log.mapped()) : Place{broker}, partition.partition_index});
             }
-            if (!topic.copies.empty()) survey_.holdings.topics.push_back(std::move(topic));
+            if (topic.copies.empty()) continue;
+            const auto [found, is_new] = live_.try_emplace(topic.name, topic);
+            if (!is_new) std::ranges::move(topic.copies, std::back_inserter(found->second.copies));
         }
     }
 
     DepartureSurvey finish() && {
         for (const auto& [log, place] : logs_) {
-            if (survey_.holdings.unknown.contains({place.broker})) continue;
+            if (!is_leaving(place) || survey_.holdings.unknown.contains({place.broker})) continue;
             unsettle(
                 fmt::format("{} has a log of {}-{}, which is being removed, or belongs to a "
                             "topic that you may not describe",
                             departure::to_string({place}), std::get<0>(log), std::get<1>(log)));
         }
+        for (auto& [name, topic] : live_) survey_.holdings.topics.push_back(std::move(topic));
         for (auto& [id, topic] : kept_) {
             const bool is_affected = std::ranges::any_of(
                 topic.copies, [this](const auto& copy) { return is_leaving(copy.place); });
@@ -108,6 +120,7 @@ private:
             const Place place{broker, directory.log_dir};
             takes_replicas =
                 takes_replicas || (!directory.is_cordoned && !directory.ottla_is_only_for_metadata);
+            if (directory.is_cordoned) holdings.retiring.insert(place);
             if (directory.ottla_has_metadata_log) holdings.metadata_logs.insert(place);
             if (directory.error_code != 0) {
                 holdings.unknown[place] = "it is offline";
@@ -116,7 +129,7 @@ private:
                 holdings.unknown[place] = "its version does not say which directory has them";
             }
         }
-        if (!takes_replicas) holdings.retiring.insert(broker);
+        if (!takes_replicas) holdings.retiring.insert(Place{broker});
     }
 
     void add_kept_topic(int32_t broker,
@@ -139,8 +152,8 @@ private:
             const auto path = paths.find(log.directory);
             Place place{broker, path == paths.end() ? "" : path->second};
             if (survey_.holdings.unknown.contains(place)) continue;
-            if (log.is_moving && leaving_.contains(place)) {
-                ++survey_.moving_logs;
+            if (log.is_moving) {
+                survey_.moving_logs += leaving_.contains(place) ? 1 : 0;
                 place.log_dir.clear();
             }
             topic.copies.push_back({std::move(place), log.partition, is_deleted && log.is_complete,
@@ -150,8 +163,9 @@ private:
 
     departure::Places leaving_;
     std::set<int32_t> brokers_;
-    /// The open logs on leaving places, by topic, partition and broker, until an assignment explains them.
+    /// The open logs of `brokers_`, by topic, partition and broker, until an assignment explains them.
     std::map<std::tuple<std::string, int32_t, int32_t>, Place> logs_;
+    std::map<std::string, departure::Topic> live_;
     std::map<Uuid, departure::Topic> kept_;
     std::set<Uuid> busy_;
     DepartureSurvey survey_;
@@ -160,7 +174,8 @@ private:
 }  // namespace
 
 /// In this order, a topic that is deleted meanwhile is in the first round or the second, and one
-/// that is undeleted is in the second or the third.
+/// that is undeleted is in the second or the third. A running broker is asked for its own
+/// assignments, because another one may not have learned of the undelete yet.
 Task<Result<DepartureSurvey>> survey_departure(Client& client,
                                                departure::Places leaving,
                                                Duration timeout) {
@@ -170,11 +185,19 @@ Task<Result<DepartureSurvey>> survey_departure(Client& client,
     for (const auto& [broker, listing] : logs) reader.add_logs(broker, listing);
     CO_TRY(const auto trash, co_await list_trash(client, {}, deadline()));
     for (const auto& [broker, listing] : trash) reader.add_trash(broker, listing);
-    CO_TRY(Connection* const connection, co_await client.any(deadline()));
-    protocol::MetadataRequest request;
-    request.allow_auto_topic_creation = false;
-    CO_TRY(const auto metadata, co_await connection->call(std::move(request), deadline()));
-    reader.add_assignments(metadata);
+    CO_TRY(const auto live, co_await client.brokers(deadline()));
+    for (const int32_t broker : reader.brokers()) {
+        const auto listing = trash.find(broker);
+        const bool is_running = listing != trash.end() && listing->second.has_value() &&
+                                std::ranges::count(live, BrokerId{broker}) != 0;
+        auto connecting =
+            is_running ? client.broker(BrokerId{broker}, deadline()) : client.any(deadline());
+        CO_TRY(Connection* const connection, co_await std::move(connecting));
+        protocol::MetadataRequest request;
+        request.allow_auto_topic_creation = false;
+        CO_TRY(const auto metadata, co_await connection->call(std::move(request), deadline()));
+        reader.add_assignments(broker, metadata);
+    }
     co_return std::move(reader).finish();
 }
 

@@ -21,7 +21,7 @@ struct DepartureSurvey {
     std::string first_unsettled;
 };
 
-/// `timeout` applies to each of its three rounds of requests.
+/// `timeout` applies to each request.
 Task<Result<DepartureSurvey>> survey_departure(Client& client,
                                                departure::Places leaving,
                                                Duration timeout);

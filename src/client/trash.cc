@@ -106,7 +106,7 @@ Task<Result<LogDirListings>> list_log_dirs(Client& client,
     CO_TRY(const auto cluster, co_await first->call(std::move(describe), deadline));
     CO_TRY_STATUS(status_of(cluster.error_code, cluster.error_message));
     LogDirListings listings;
-    std::vector<int32_t> asked;
+    std::vector<int32_t> running;
     std::vector<Task<Result<DescribeLogDirsResponse>>> requests;
     for (const auto& one : cluster.brokers) {
         if (!brokers.empty() && !brokers.contains(one.broker_id)) continue;
@@ -115,12 +115,13 @@ Task<Result<LogDirListings>> list_log_dirs(Client& client,
                              fail(ErrorCode::broker_not_available, std::string(kFencedBroker)));
             continue;
         }
-        asked.push_back(one.broker_id);
+        running.push_back(one.broker_id);
         requests.push_back(request_log_dirs(client, {one.host, static_cast<uint16_t>(one.port)},
                                             request, deadline));
     }
     auto responses = co_await when_all(client.runtime(), std::move(requests));
-    for (size_t i = 0; i < asked.size(); ++i) listings.emplace(asked[i], std::move(responses[i]));
+    for (size_t i = 0; i < running.size(); ++i)
+        listings.emplace(running[i], std::move(responses[i]));
     co_return listings;
 }
 

@@ -8,7 +8,7 @@ import shutil
 import unittest
 
 from departure_test import LINES, fill, in_sync, said, set_aside
-from dynamic_quorum_test import FoundedAlone, controller_address, voters
+from dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, voters
 from harness import OTTLA, Broker, cli, run
 from local_cluster import LocalCluster, ask, wait_until
 from restore_guards_test import refusal_of_start
@@ -42,12 +42,13 @@ def with_two_disks(node):
     return node
 
 
-def take_out(node, target, voter_count=None):
+def take_out(node, target, voter_count=None, joins_by_itself=False):
     """`voter_count` is that of a dynamic quorum."""
+    changes_voter = (voter_count or 0) > 1 and not joins_by_itself
     text = typed("ottla broker drain ID --log-dir /disk1 --execute", node, target).stderr.decode()
     assert "has the metadata log" in text, text
     assert ("remove-voter" in text) == ((voter_count or 0) > 1), text
-    if (voter_count or 0) > 1:
+    if changes_voter:
         typed("ottla quorum remove-voter ID --force", node, target)
     node.stop()
     node.overrides.append(f"log.dirs={second(node)}")
@@ -59,7 +60,7 @@ def take_out(node, target, voter_count=None):
         typed("ottla quorum recover server.properties --execute", node, target)
     node.start()
     typed("ottla broker uncordon ID", node, target)
-    if (voter_count or 0) > 1:
+    if changes_voter:
         typed("ottla quorum add-voter ID HOST:PORT", node, target)
 
 
@@ -136,6 +137,24 @@ class ThreeVoters(unittest.TestCase):
     def test_the_first_disk_of_a_dynamic_voter_is_replaced(self):
         self.replace_two(is_dynamic=True)
 
+    def test_voters_that_join_by_themselves_need_no_quorum_command(self):
+        cluster = FoundedAlone(AUTO_JOIN)
+        for node in cluster.nodes:
+            with_two_disks(node)
+        self.enterContext(cluster)
+        wait_until(lambda: voters(cluster) == [1, 2, 3])
+        addresses = ",".join(controller_address(node) for node in cluster.nodes)
+        for node in cluster.nodes:
+            node.overrides += [f"controller.quorum.bootstrap.servers={addresses}", AUTO_JOIN]
+        for topic in ("live", "orders"):
+            fill(cluster, topic, "1,2,3")
+        cli(cluster, "topic", "delete", "orders")
+        take_out(cluster.nodes[0], cluster, 3, joins_by_itself=True)
+        wait_until(lambda: is_healthy(cluster) and voters(cluster) == [1, 2, 3])
+        replace(cluster.nodes[1], cluster)
+        wait_until(lambda: is_healthy(cluster) and voters(cluster) == [1, 2, 3])
+        self.expect_whole(cluster, "orders")
+
     def test_a_broker_without_a_vote_replaces_its_first_disk_and_takes_it_out_of_use(self):
         cluster = self.enterContext(LocalCluster())
         node = with_two_disks(cluster.join())
@@ -177,6 +196,8 @@ class OnlyNode(unittest.TestCase):
         wait_until_remote(node, "tiered", 2)
         for topic in ("orders", "tiered"):
             cli(node, "topic", "delete", topic)
+        cli(node, "topic", "create", "never-written", "--partitions", "4")
+        node.restart("stop")
         self.assertIn("not a log directory", said(node, "broker drain 1 --log-dir /nowhere --execute", code=1))
         self.assertIn("dry run", said(node, f"broker drain 1 --log-dir {node.data}/"))
         take_out(node, node, voter_count=1)

@@ -183,8 +183,9 @@ private:
                             broker));
         } else {
             notice(fmt::format(
-                "broker {} is not cordoned, and can get new partitions while it runs: {}", broker,
-                error_text(done.error())));
+                "broker {} is not cordoned, and can get new partitions while it runs. Stop it "
+                "before you drain another broker, or its trash counts as staying: {}",
+                broker, error_text(done.error())));
         }
     }
 };

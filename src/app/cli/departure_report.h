@@ -17,7 +17,7 @@ public:
         : session_(session), leaving_(std::move(leaving)) {}
 
     /// These count as leaving too, also while they are down.
-    void add_retiring(int32_t broker) { retiring_.insert(broker); }
+    void add_retiring(int32_t broker) { retiring_.insert(departure::Place{broker}); }
     /// The verdict of this moment, for a plan.
     Task<Result<departure::Verdict>> look();
     /// Waits until no log of a leaving place is being removed, set aside or moved by its broker.
@@ -41,7 +41,7 @@ private:
 
     Session session_;
     departure::Places leaving_;
-    std::set<int32_t> retiring_;
+    departure::Places retiring_;
     std::vector<int32_t> voters_;
     std::optional<bool> is_quorum_dynamic_;
     std::set<std::string> shown_;

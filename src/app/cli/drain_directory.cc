@@ -92,8 +92,8 @@ Result<std::vector<DirectoryMove>> plan_directory_moves(const LogDirs& directori
 
 class DirectoryDrain {
 public:
-    DirectoryDrain(Session session, departure::Place place, MoveWish wish)
-        : session_(session), place_(std::move(place)), wish_(wish) {}
+    DirectoryDrain(Session session, departure::Place place, MoveWish options)
+        : session_(session), place_(std::move(place)), options_(options) {}
 
     /// A broker that cannot be cordoned is drained all the same.
     Task<> cordon(LogDirs directories) const {
@@ -115,10 +115,10 @@ public:
     }
 
     Task<Result<departure::Verdict>> run_throttled(DepartureReport& report) {
-        if (!wish_.throttle) co_return co_await run(report);
+        if (!options_.throttle) co_return co_await run(report);
         ConfigEdits edits;
         edits[{client::ConfigOf::broker, std::to_string(place_.broker)}].push_back(
-            {std::string(kLogDirThrottle), std::to_string(*wish_.throttle)});
+            {std::string(kLogDirThrottle), std::to_string(*options_.throttle)});
         CO_TRY(ConfigEdits undo, co_await undo_edits(session_, edits));
         CO_TRY_STATUS(co_await apply_edits(session_, std::move(edits)));
         Result<departure::Verdict> verdict = co_await run(report);
@@ -134,9 +134,9 @@ private:
             CO_TRY(const LogDirs directories,
                    co_await describe_directories(session_, place_.broker));
             CO_TRY(const auto moves, plan_directory_moves(directories, place_));
-            for (size_t begun = 0; begun < moves.size(); begun += wish_.at_once) {
-                const auto some =
-                    std::span(moves).subspan(begun, std::min(wish_.at_once, moves.size() - begun));
+            for (size_t begun = 0; begun < moves.size(); begun += options_.at_once) {
+                const auto some = std::span(moves).subspan(
+                    begun, std::min(options_.at_once, moves.size() - begun));
                 CO_TRY_STATUS(co_await begin(some));
                 CO_TRY_STATUS(co_await wait_for(some, moves.size() - begun));
             }
@@ -202,7 +202,7 @@ private:
 
     Session session_;
     departure::Place place_;
-    MoveWish wish_;
+    MoveWish options_;
     Instant next_report_{};
     size_t reported_ = 0;
 };
@@ -211,7 +211,7 @@ private:
 
 Task<Status> drain_directory(Session session,
                              departure::Place place,
-                             MoveWish wish,
+                             MoveWish options,
                              bool accepts_loss) {
     CO_TRY(const LogDirs directories, co_await describe_directories(session, place.broker));
     std::vector<std::string> paths;
@@ -235,8 +235,13 @@ Task<Status> drain_directory(Session session,
         rows.rows.push_back(
             {move.partition.topic, int64_t{move.partition.partition.value()}, move.bytes, move.to});
     if (!moves.empty() || session.format == OutputFormat::json) print(render(rows, session.format));
+    if (own->ottla_directory_id.is_zero())
+        notice(
+            fmt::format("broker {} does not say where its metadata log is. If {} is first in its "
+                        "log.dirs, see \"Take a disk out of use\" in docs/OPERATIONS.md",
+                        place.broker, place.log_dir));
     DepartureReport report(session, {place});
-    if (!wish.execute) {
+    if (!options.execute) {
         CO_TRY(const departure::Verdict verdict, co_await report.look());
         report.show(verdict);
         notice(
@@ -244,7 +249,7 @@ Task<Status> drain_directory(Session session,
             "the set-aside logs");
         co_return Status();
     }
-    DirectoryDrain drain(session, place, wish);
+    DirectoryDrain drain(session, place, options);
     co_await drain.cordon(directories);
     CO_TRY(const departure::Verdict verdict, co_await drain.run_throttled(report));
     if (!verdict.lost.empty() || !verdict.fewer.empty())

@@ -9,10 +9,10 @@
 
 namespace ottla::app {
 
-/// With `wish.execute` it cordons the directory and moves its replicas, and the broker moves its trash.
+/// With `options.execute` it cordons the directory and moves its replicas, and the broker moves its trash.
 Task<Status> drain_directory(Session session,
                              departure::Place place,
-                             MoveWish wish,
+                             MoveWish options,
                              bool accepts_loss);
 
 /// After a change of cordoned.log.dirs: says what the cordoned directories of the broker still have.

@@ -16,7 +16,8 @@ departure::Holdings kept_logs(const metadata::MetadataImage& image, const Usage&
     std::set<std::tuple<Uuid, int32_t, BrokerId>> missing;
     std::map<Uuid, departure::Topic> set_aside;
     for (const auto& [id, broker] : image.brokers) {
-        if (controller::is_cordoned(image, id)) holdings.retiring.insert(id.value());
+        if (controller::is_cordoned(image, id))
+            holdings.retiring.insert(departure::Place{id.value()});
         if (broker->fenced) holdings.unknown[{id.value()}] = "it is down";
         const UsageReport* const report = usage.of(id);
         if (broker->fenced || report == nullptr) continue;

@@ -48,11 +48,23 @@ TEST(Departure, ACopyFromOutsideTheIsrDoesNotCountHoweverLongItIs) {
 }
 
 TEST(Departure, ACopyOnABrokerThatIsAboutToLeaveDoesNotCount) {
-    const Holdings holdings{.topics = {kept(Kind::deleted, {whole(1), whole(2)})}, .retiring = {1}};
+    const Holdings holdings{.topics = {kept(Kind::deleted, {whole(1), whole(2)})},
+                            .retiring = brokers({1})};
     const Verdict verdict = judge(brokers({2}), holdings);
     EXPECT_FALSE(verdict.is_safe());
     EXPECT_THAT(describe(verdict).at(1), HasSubstr("copies on broker 1 do not count"));
     EXPECT_TRUE(judge(brokers({3}), holdings).is_safe()) << "it has none of them";
+}
+
+TEST(Departure, ACopyInACordonedDirectoryDoesNotCount) {
+    Holdings holdings{.topics = {kept(Kind::deleted, {whole(1), whole(2)})}, .voters = {1, 2, 3}};
+    holdings.retiring = {Place{1, "/b"}};
+    EXPECT_TRUE(judge(brokers({2}), holdings).is_safe());
+    holdings.retiring = {Place{1, "/a"}};
+    const Verdict verdict = judge(brokers({2}), holdings);
+    EXPECT_FALSE(verdict.is_safe());
+    EXPECT_THAT(describe(verdict).at(1), HasSubstr("copies on /a of broker 1 do not count"));
+    EXPECT_TRUE(verdict.keeps_majority) << "node 1 stays a voter";
 }
 
 TEST(Departure, OfSetAsideLogsTheLongestMustStay) {
@@ -95,7 +107,7 @@ TEST(Departure, ADirectoryTakesOnlyItsOwnLogsAndPerhapsTheMetadataLog) {
 TEST(Departure, TheQuorumNeedsAMajorityOfVotersThatAreNotRetiring) {
     Holdings holdings{.voters = {1, 2, 3}};
     EXPECT_TRUE(judge(brokers({3, 4}), holdings).keeps_majority);
-    holdings.retiring = {2};
+    holdings.retiring = brokers({2});
     EXPECT_FALSE(judge(brokers({3}), holdings).keeps_majority);
 }
 
