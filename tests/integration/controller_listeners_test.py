@@ -22,10 +22,12 @@ class ControllerListeners(unittest.TestCase):
         self.cluster = self.enterContext(LocalCluster())
         cli(self.cluster, "feature", "upgrade", "kraft.version=1")
         self.voters = list(self.cluster.nodes)
-        self.ports = {node: {"CONTROLLER": node.port + 1, "SECURE": free_port(), "OTHER": free_port()} for node in self.voters}
+        self.ports = {
+            node: {"CONTROLLER": node.port + 1, "SECURE": free_port(), "OTHER": free_port()} for node in self.voters
+        }
 
-    def quorum_settings(self, names):
-        servers = ",".join(f"127.0.0.1:{ports[names[0]]}" for ports in self.ports.values())
+    def quorum_settings(self, names, bootstrap=None):
+        servers = ",".join(f"127.0.0.1:{ports[bootstrap or names[0]]}" for ports in self.ports.values())
         return [
             *SASL,
             f"controller.listener.names={','.join(names)}",
@@ -33,10 +35,10 @@ class ControllerListeners(unittest.TestCase):
             f"controller.quorum.bootstrap.servers={servers}",
         ]
 
-    def roll(self, listeners, names):
+    def roll(self, listeners, names, bootstrap=None):
         for node in self.voters:
             bound = "".join(f",{name}://127.0.0.1:{self.ports[node][name]}" for name in listeners)
-            node.overrides += [*self.quorum_settings(names), f"listeners=PLAINTEXT://{node.address}{bound}"]
+            node.overrides += [*self.quorum_settings(names, bootstrap), f"listeners=PLAINTEXT://{node.address}{bound}"]
             node.restart("stop")
             wait_until(lambda: all(is_ready(one) for one in self.cluster.nodes))
 
@@ -56,6 +58,16 @@ class ControllerListeners(unittest.TestCase):
         cli(broker, "topic", "create", "through-the-new-listener")
         wait_until(lambda: cli(self.cluster, "cluster", "health", check=False).returncode == 0)
 
+    def test_voters_need_no_new_bootstrap_servers(self):
+        both = ["CONTROLLER", "SECURE"]
+        self.roll(both, both)
+        for _ in range(2):
+            self.roll(both, ["SECURE", "CONTROLLER"], bootstrap="CONTROLLER")
+        for node in self.voters:
+            node.kill()
+        self.cluster.__enter__()
+        wait_until(lambda: cli(self.cluster, "cluster", "health", check=False).returncode == 0)
+
     def test_every_voter_names_the_leader_on_the_listener_of_the_request(self):
         both = ["CONTROLLER", "OTHER"]
         self.roll(both, both)
@@ -65,7 +77,8 @@ class ControllerListeners(unittest.TestCase):
         for node in self.voters:
             for name in both:
                 with contextlib.closing(Connection(self.ports[node][name])) as connection:
-                    named = [(one["node_id"], one["port"]) for one in connection.call("Vote", 1, vote)["node_endpoints"]]
+                    endpoints = connection.call("Vote", 1, vote)["node_endpoints"]
+                named = [(one["node_id"], one["port"]) for one in endpoints]
                 self.assertEqual(named, [(leader, self.ports[self.voters[leader - 1]][name])], (node.number, name))
 
 

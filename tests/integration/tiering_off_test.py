@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from harness import cli
-from local_cluster import ask, wait_until
+from local_cluster import ask, is_ready, wait_until
 from messages import Connection
 from segments import batches
 from tiered import LAST_UPLOADED, LOCAL_START, LOG_START, consume, offset, produce, three_nodes
@@ -70,6 +70,14 @@ class TieringOff(unittest.TestCase):
         self.replicas[0].stop()
         wait_until(lambda: any("tiering is off" in line for node in self.replicas[1:] for line in node.lines))
         self.replicas[0].start()
+        self.expect_everywhere(200)
+
+    def test_a_rolling_restart_follows_at_once(self):
+        self.fill([1, 2, 3])
+        cli(self.cluster, "topic", "alter", "t", *OFF)
+        for node in self.replicas:
+            node.restart("stop")
+            wait_until(lambda node=node: is_ready(node))
         self.expect_everywhere(200)
 
     def test_a_follower_is_down_meanwhile(self):

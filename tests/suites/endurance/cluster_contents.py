@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the cluster gets between the procedures, and must still have in the end: deleted topics, a share group's progress
-and schemas."""
+"""What the cluster gets between the procedures, and must still have in the end: deleted topics, a share group's
+progress and schemas."""
 
 import itertools
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Types the planned procedures in an order from the seed, under load, until no first node or disk is left. Then it checks
-all records, undeletes the trash, and restores the cluster from its store."""
+"""Types the planned procedures in an order from the seed, under load, until no first node or disk is left. Then it
+checks all records, undeletes the trash, and restores the cluster from its store."""
 
 import concurrent.futures
 import json
