@@ -4,10 +4,10 @@
 #include <gtest/gtest.h>
 
 #include <array>
-#include <random>
 #include <set>
 
 #include "security/authorizer.h"
+#include "tests/sim/random.h"
 
 namespace ottla::security {
 namespace {
@@ -17,8 +17,8 @@ constexpr std::array kNames{"*", "a", "ab", "abc", "b"};
 constexpr std::array kTypes{ResourceType::topic, ResourceType::group};
 constexpr std::array kOperations{Operation::read, Operation::write, Operation::describe};
 
-Acl random_acl(std::minstd_rand& random) {
-    const auto pick = [&random](const auto& from) { return from[random() % from.size()]; };
+Acl random_acl(sim::Random& random) {
+    const auto pick = [&random](const auto& from) { return from[random.below(from.size())]; };
     return {pick(kTypes),
             pick(kNames),
             pick(std::array{PatternType::literal, PatternType::prefixed}),
@@ -50,7 +50,7 @@ TEST(AclRemoval, NobodyGainsAccessAndAnAllowStaysOnlyToPreventThat) {
     size_t kept_last = 0;
     for (uint32_t seed = 1; seed <= 400; ++seed) {
         SCOPED_TRACE(seed);
-        std::minstd_rand random(seed);
+        sim::Random random(seed);
         const bool allows_without_acls = seed % 4 != 0;
         Authorizer authorizer({{}, allows_without_acls});
         std::set<Acl> acls;
@@ -59,7 +59,7 @@ TEST(AclRemoval, NobodyGainsAccessAndAnAllowStaysOnlyToPreventThat) {
         std::vector<Acl> staying;
         for (const Acl& acl : acls) {
             authorizer.add(acl);
-            (random() % 3 == 0 ? staying : unwanted).push_back(acl);
+            (random.below(3) == 0 ? staying : unwanted).push_back(acl);
         }
         const std::vector<int32_t> before = access_under(authorizer);
         const AclRemoval plan = plan_removal(unwanted, staying, allows_without_acls);
