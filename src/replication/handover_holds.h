@@ -56,7 +56,8 @@ public:
                                                        Instant now);
 
     bool operator==(const HandoverHolds& other) const {
-        return last_id_ == other.last_id_ && holds_ == other.holds_;
+        return holds_ == other.holds_ && last_id_ == other.last_id_ &&
+               applied_end_ == other.applied_end_ && applied_epoch_ == other.applied_epoch_;
     }
 
 private:

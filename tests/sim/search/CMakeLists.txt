@@ -7,13 +7,18 @@ target_compile_options(ottla_search PRIVATE -O2)
 ottla_link_all(ottla_search)
 
 add_test(NAME search COMMAND ottla_search)
-set_tests_properties(search PROPERTIES LABELS search TIMEOUT 1500)
+add_test(NAME search_handover COMMAND ottla_search --model handover)
+set_tests_properties(search search_handover PROPERTIES LABELS search TIMEOUT 1500)
 if(NOT OTTLA_PLANTED_BUGS)
     return()
 endif()
 foreach(bug forget-uncertain-proposal take-isr-from-response apply-min-isr-first shrink-isr-unconfirmed
-        join-isr-early elect-outside-isr acknowledge-during-handover elect-before-handover hand-over-committed-only
-        hold-outlasts-controller release-hold-early)
+        join-isr-early elect-outside-isr)
     add_test(NAME search_finds_${bug} COMMAND ottla_search --bug ${bug})
+    set_tests_properties(search_finds_${bug} PROPERTIES LABELS search TIMEOUT 1500)
+endforeach()
+foreach(bug acknowledge-during-handover elect-before-handover hand-over-committed-only hold-outlasts-controller
+        release-hold-early)
+    add_test(NAME search_finds_${bug} COMMAND ottla_search --model handover --bug ${bug})
     set_tests_properties(search_finds_${bug} PROPERTIES LABELS search TIMEOUT 1500)
 endforeach()

@@ -75,7 +75,8 @@ public:
     };
     struct Edge {
         int32_t to = 0;
-        HandoverList list{};
+        /// The number of the handover list in the response.
+        int32_t list = 0;
     };
 
     ControllerGraph(const Image& first, TestFaults bugs)
@@ -92,13 +93,14 @@ public:
     }
 
     const Node& operator[](int32_t number) const { return nodes_[static_cast<size_t>(number)]; }
+    [[nodiscard]] const HandoverList& list(int32_t number) const { return lists_[number]; }
     [[nodiscard]] HandoverHolds::Key key() const { return {topic_->id, PartitionIndex{0}}; }
 
     const Edge& after(int32_t from, Input input, const HandoverReport& report = {}) {
         const auto [edge, is_new] = edges_.try_emplace({from, input, report.id, report.successors});
         if (!is_new) return edge->second;
         Node node = (*this)[from];
-        edge->second.list = give(node, input, report);
+        edge->second.list = lists_.number_of(give(node, input, report));
         edge->second.to = number_of(std::move(node));
         return edge->second;
     }
@@ -208,6 +210,7 @@ private:
     metadata::TopicPtr topic_;
     controller::MutationQuotas quotas_;
     std::deque<Node> nodes_;
+    Numbered<HandoverList> lists_;
     std::map<std::string, int32_t> numbers_;
     std::map<std::tuple<int32_t, Input, int64_t, std::vector<int32_t>>, Edge> edges_;
 };
@@ -293,7 +296,7 @@ private:
 
     void receive(HandoverState& state, int32_t list) {
         change_holds(state, 'u', list, [&](HandoverHolds& holds) {
-            holds.update(lists_[list]);
+            holds.update(graph_.list(list));
             return 0;
         });
     }
@@ -318,9 +321,7 @@ private:
         const Input input = state.is_stopping ? Input::last_heartbeat : Input::heartbeat;
         const auto& edge = graph_.after(state.controller, input, reports_[request]);
         state.controller = edge.to;
-        const auto [known, is_new] = list_numbers_.try_emplace(&edge);
-        if (is_new) known->second = lists_.number_of(edge.list);
-        return known->second;
+        return edge.list;
     }
 
     static HandoverState& add(Successors& next, std::string_view step, const HandoverState& from) {
@@ -395,8 +396,6 @@ private:
     ControllerGraph graph_;
     Numbered<HandoverHolds> holds_;
     Numbered<HandoverReport> reports_;
-    Numbered<HandoverList> lists_;
-    std::map<const ControllerGraph::Edge*, int32_t> list_numbers_;
     std::map<std::tuple<Offset, LeaderEpoch, BrokerId>, int32_t> images_;
     std::map<std::tuple<int32_t, char, int32_t>, std::pair<int32_t, int32_t>> hold_edges_;
 };

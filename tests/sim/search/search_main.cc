@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla_search [--faults N] [--bug NAME]
+// ottla_search [--model handover | --faults N] [--bug NAME]
 //
-// Visits every state of tests/sim/search/cluster_model.h within the scopes below, and of handover_search.h, breadth first.
-// It prints the shortest run that breaks an invariant. With a planted bug (../planted_bugs.h) it succeeds only if it finds such a run. --faults N
-// replaces the scopes with one: any N faults and two records. Each fault multiplies time and memory by about 200.
+// Visits every state of tests/sim/search/cluster_model.h within the scopes below, or of handover_search.h, breadth first. It
+// prints the shortest run that breaks an invariant. With a planted bug (../planted_bugs.h) it succeeds only if it finds such a
+// run. --faults N replaces the scopes with one: any N faults and two records. Each fault multiplies time and memory by about 200.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -120,15 +120,20 @@ bool holds(TestFaults bugs, const Scope& scope) {
 int run(std::span<char*> arguments) {
     std::optional<int32_t> faults = 0;
     std::string_view bug;
+    std::string_view model = "replication";
     bool is_valid = arguments.size() % 2 == 0;
     for (size_t i = 0; is_valid && i < arguments.size(); i += 2) {
         const std::string_view name = arguments[i];
         if (name == "--faults") faults = whole_number<int32_t>(arguments[i + 1]);
         if (name == "--bug") bug = arguments[i + 1];
-        is_valid = name == "--faults" || (name == "--bug" && sim::find_bug(bug) != nullptr);
+        if (name == "--model") model = arguments[i + 1];
+        is_valid = name == "--faults" || name == "--model" ||
+                   (name == "--bug" && sim::find_bug(bug) != nullptr);
     }
+    is_valid = is_valid && (model == "replication" || (model == "handover" && faults == 0));
     if (!is_valid || !faults || *faults < 0 || *faults > kMaxFaults) {
-        fmt::print(stderr, "usage: ottla_search [--faults 1..{}] [--bug NAME]\n", kMaxFaults);
+        fmt::print(stderr, "usage: ottla_search [--model handover | --faults 1..{}] [--bug NAME]\n",
+                   kMaxFaults);
         return 2;
     }
     if (!bug.empty() && !sim::kHasPlantedBugs) {
@@ -137,11 +142,11 @@ int run(std::span<char*> arguments) {
     }
     TestFaults bugs;
     sim::set_bug(bugs, bug);
+    if (model == "handover") return handovers_hold(bugs) == bug.empty() ? 0 : 1;
     const Scope chosen{.replicas = {1, 2, 3}, .faults = static_cast<uint8_t>(*faults)};
     const std::vector<Scope> scopes = *faults == 0 ? default_scopes() : std::vector{chosen};
     const auto is_safe = [&bugs](const Scope& scope) { return holds(bugs, scope); };
-    const bool is_correct = handovers_hold(bugs) && std::ranges::all_of(scopes, is_safe);
-    return is_correct == bug.empty() ? 0 : 1;
+    return std::ranges::all_of(scopes, is_safe) == bug.empty() ? 0 : 1;
 }
 
 }  // namespace
