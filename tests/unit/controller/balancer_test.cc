@@ -60,7 +60,9 @@ protected:
         now = now + std::chrono::seconds(seconds);
         for (int round = 0; round < 2; ++round) {
             if (balancer->needs_plan(now)) balancer->adopt(make_plan(balancer->plan_input(now)));
-            apply(balancer->next(now).records);
+            const Balancer::Effects effects = balancer->next(now);
+            apply(effects.records);
+            std::ranges::copy(effects.handovers, std::back_inserter(handovers));
         }
         return metadata::running_moves(controller.image());
     }
@@ -100,6 +102,7 @@ protected:
 
     std::map<int32_t, int64_t> epochs;
     std::optional<Balancer> balancer;
+    std::vector<controller::HandoverUpdate> handovers;
     Instant now;
 };
 
@@ -313,6 +316,22 @@ TEST_F(LoadTest, TrafficIsEvenedOutByLeadersAloneOnceItHasLasted) {
     EXPECT_EQ(run(10), 4U);
     EXPECT_EQ(copies, 0U);
     expect_even(kServed);
+}
+
+TEST_F(LoadTest, ALeaderThatTakesPartInHandoversStaysUntilItHasHandedOver) {
+    start("--");
+    controller.sessions().heard(BrokerId{1}, BrokerEpoch{epochs[1]},
+                                {.applied = end, .hands_over = true});
+    for (const char* const name : {"a", "b"}) create(assigned(name, {{0, {1, 2}}}));
+    for (const char* const name : {"c", "d"}) create(assigned(name, {{0, {2, 1}}}));
+    loads["a"] = {0, 0, 9 * kMb};
+    for (const char* const name : {"b", "c", "d"}) loads[name] = {0, 0, 3 * kMb};
+    ASSERT_EQ(run(30), 1U);
+    EXPECT_EQ(partition("b", 0).replicas.front(), BrokerId{2});
+    EXPECT_EQ(partition("b", 0).leader, BrokerId{1});
+    ASSERT_EQ(handovers.size(), 1U);
+    EXPECT_EQ(handovers[0].broker, BrokerId{1});
+    EXPECT_EQ(handovers[0].handover.cause, controller::Cause::balancer);
 }
 
 TEST_F(LoadTest, ANewControllerMovesNothingBackUntilTheDepartureExpires) {

@@ -6,6 +6,7 @@
 #include "controller/reassignments.h"
 #include "controller/upkeep.h"
 #include "metadata/directory_ids.h"
+#include "metadata/extensions.h"
 #include "metadata/slow_disks.h"
 #include "tests/unit/controller/controller_fixture.h"
 
@@ -21,7 +22,14 @@ class HandoversTest : public ControllerTest {
 protected:
     void SetUp() override {
         ControllerTest::SetUp();
-        for (const int32_t id : {1, 2, 3}) hear(id, join(id), true);
+        for (const int32_t id : {1, 2, 3}) {
+            auto request = registration(id, 1);
+            request.features.push_back(
+                {std::string(metadata::kOttlaVersion), 0, metadata::kSlowDisksLevel});
+            apply(controller.register_broker(request, OldIncarnation::is_gone, end).records);
+            apply(beat(id, epoch_of(id)).records);
+            hear(id, epoch_of(id), true);
+        }
         controller.set_handovers(HandoverTable(LeaderEpoch{1}));
         create(assigned("t", {{0, {1, 2, 3}}, {1, {1, 3, 2}}}));
     }
@@ -77,6 +85,7 @@ protected:
     void set_isr(std::vector<int32_t> isr) {
         protocol::PartitionChangeRecord record;
         record.topic_id = controller.image().topic("t")->id;
+        record.partition_id = 0;
         record.isr = std::move(isr);
         apply({record});
     }
@@ -146,9 +155,9 @@ TEST_F(HandoversTest, AReassignmentIsTriedAgainAlsoByTheNextController) {
     EXPECT_EQ(heartbeat().partitions.size(), 1U);
 
     controller.set_handovers(HandoverTable(LeaderEpoch{2}));
-    Upkeep upkeep;
-    upkeep.begin_term(now);
-    commit(upkeep.next(controller, now));
+    Upkeep maintenance;
+    maintenance.begin_term(now);
+    commit(maintenance.next(controller, now));
     EXPECT_EQ(leader(), 1);
     heartbeat({{announce(), {2, 3}}});
     EXPECT_EQ(partition("t", 0).replicas, (std::vector{BrokerId{2}, BrokerId{3}}));
@@ -158,6 +167,7 @@ TEST_F(HandoversTest, AReassignmentIsTriedAgainAlsoByTheNextController) {
 TEST_F(HandoversTest, ACancellationWaitsForANewReplicaThatLeads) {
     protocol::PartitionChangeRecord moving;
     moving.topic_id = controller.image().topic("t")->id;
+    moving.partition_id = 0;
     moving.isr = {1, 2};
     moving.adding_replicas = {1, 3};
     apply({moving});
