@@ -13,6 +13,7 @@ from librdkafka import kafka
 from nodes import Cluster, Node, wait_for
 from wire import Wire, batch
 
+MAX_TOPIC_PARTITIONS = 5000  # One request creates fewer than 10,000.
 WRITTEN = 6  # partitions; the others are idle, and need new leaders all the same
 
 
@@ -83,18 +84,26 @@ def stalls(how, times, partitions, rest=0):
     comes back and leads again. Every third time it is the active controller. `rest`: seconds before each."""
     found = collections.defaultdict(list)
     with Cluster() as cluster:
-        cluster.create_topic("many", partitions)
-        with PacedProducer(cluster, "many", 0.005) as producer:
+        topics = {f"many-{first}": min(partitions - first, MAX_TOPIC_PARTITIONS)
+                  for first in range(0, partitions, MAX_TOPIC_PARTITIONS)}
+        for topic, count in topics.items():
+            cluster.create_topic(topic, count)
+        with PacedProducer(cluster, "many-0", 0.005) as producer:
             for number in range(times):
                 time.sleep(rest)
                 controller = cluster.active_controller()
                 node = [controller, *cluster.others(controller)][number % 3]
                 with absent(cluster, node, how):
                     latencies = producer.take_latencies()
-                cluster.wait_in_sync("many")
+                for topic in topics:
+                    cluster.wait_in_sync(topic)
                 cluster.ask(Wire.elect_preferred_leaders)
                 latencies += producer.take_latencies()
                 found["the active controller" if node is controller else "another node"].append(max(latencies))
+        if how == "stop":
+            log = "".join(line for node in cluster.nodes for line in node.lines)
+            print(f"warnings: {log.count('controlled shutdown timed out')} of a shutdown that timed out, "
+                  f"{log.count('the handover of')} of handovers that did", flush=True)
     found["any node"] = sum(found.values(), [])
     for who, values in found.items():
         print(f"{how} {who}, {len(values)} times, {partitions} partitions: longest wait of a record p50 "

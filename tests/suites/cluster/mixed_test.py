@@ -158,12 +158,13 @@ class Brokers(unittest.TestCase):
             wait_for(lambda: all(len(writer.offsets) > goal for writer, goal in goals.items()), "records are taken")
 
         write_while(leads=True)
-        guest.kill()
-        write_while(leads=False)
-        guest.start()
-        cluster.wait_in_sync("shared")
-        cluster.ask(Wire.elect_preferred_leaders)
-        write_while(leads=True)
+        for end in (guest.kill, guest.stop):
+            end()
+            write_while(leads=False)
+            guest.start()
+            cluster.wait_in_sync("shared")
+            cluster.ask(Wire.elect_preferred_leaders)
+            write_while(leads=True)
         for writer in writers:
             writer.finish()
             writer.check()
