@@ -151,7 +151,9 @@ private:
         for (const auto& log : listed.logs) {
             const auto path = paths.find(log.directory);
             Place place{broker, path == paths.end() ? "" : path->second};
-            if (survey_.holdings.unknown.contains(place)) continue;
+            const bool may_leave_unseen =
+                path == paths.end() && brokers_.contains(broker) && !leaving_.contains({broker});
+            if (may_leave_unseen || survey_.holdings.unknown.contains(place)) continue;
             if (log.is_moving) {
                 survey_.moving_logs += leaving_.contains(place) ? 1 : 0;
                 place.log_dir.clear();
