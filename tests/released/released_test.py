@@ -29,7 +29,9 @@ THROTTLES = {"leader.replication.throttled.rate", "follower.replication.throttle
 
 
 def with_upgrade_step(command):
-    """The changelog tells scripts that remove a DENY to add this option."""
+    """The changelog tells scripts that remove a DENY, or drain the last copy of a deleted topic, to add an option."""
+    if command.startswith("ottla broker drain 3 --execute"):
+        return f"{command} --accept-loss"
     return f"{command} --widen-access" if command.startswith("ottla acl remove --all {server}") else command
 
 
