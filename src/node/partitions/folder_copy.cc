@@ -21,7 +21,7 @@ Task<Status> copy_file(const broker::Services& services,
                        storage::DirectorySync& syncs,
                        std::string from,
                        std::string to,
-                       const std::function<bool()>& is_wanted) {
+                       const std::move_only_function<bool() const>& is_wanted) {
     CO_TRY(const auto source, co_await syncs.files().open(from, {}));
     CO_TRY(const auto target, co_await syncs.files().open(to, {.write = true, .create = true}));
     for (uint64_t position = 0; position < source->opened_size();) {
@@ -48,7 +48,7 @@ Task<Status> copy_folder(const broker::Services& services,
                          storage::DirectorySync& syncs,
                          std::string from,
                          std::string to,
-                         std::function<bool()> is_wanted) {
+                         std::move_only_function<bool() const> is_wanted) {
     CO_TRY(const auto entries, co_await syncs.files().list(from));
     CO_TRY_STATUS(co_await syncs.files().make_directory(to));
     for (const DirectoryEntry& entry : entries) {

@@ -19,6 +19,6 @@ Task<Status> copy_folder(const broker::Services& services,
                          storage::DirectorySync& syncs,
                          std::string from,
                          std::string to,
-                         std::function<bool()> is_wanted);
+                         std::move_only_function<bool() const> is_wanted);
 
 }  // namespace ottla::node
