@@ -112,7 +112,8 @@ class Runbooks(unittest.TestCase):
         wait_until(lambda: total(node, "ottla_failed_coordinators") == 1)
         recording.record(2)
         recording.expect("OttlaCoordinatorFailed")
-        cli(node, "config", "alter", "brokers", "--set", f"ottla.coordinator.skip.records=__consumer_offsets-0:{offset}")
+        skip = f"ottla.coordinator.skip.records=__consumer_offsets-0:{offset}"
+        cli(node, "config", "alter", "brokers", "--set", skip)
         wait_until(lambda: total(node, "ottla_failed_coordinators") == 0)
         recording.record(4)
         recording.expect_quiet("OttlaCoordinatorFailed")

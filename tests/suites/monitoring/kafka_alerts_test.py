@@ -37,7 +37,8 @@ class Prometheus:
                    for env, ports in self.ports.items()]
         # The rules run as often as the test scrapes.
         for file in RULE_FILES:
-            (directory / file.name).write_text(file.read_text(encoding="utf-8").replace("interval: 30s", "interval: 1s"))
+            rules = file.read_text(encoding="utf-8")
+            (directory / file.name).write_text(rules.replace("interval: 30s", "interval: 1s"))
         (directory / "config").write_text(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": [file.name for file in RULE_FILES],
