@@ -196,10 +196,25 @@ groups:
         annotations:
           summary: "The balancer cannot reach its goal {{ $labels.goal }}"
       - alert: OttlaCertificateEnds
-        expr: (last_over_time(ottla_certificate_expiry_timestamp_seconds[5m]) > 0) - time() < 14 * 86400
+        # The last line is for nodes of 0.5.0 and earlier, which report no lifetime.
+        expr: >
+          (last_over_time(ottla_certificate_expiry_timestamp_seconds[5m]) > 0) - time()
+          < (clamp_max(last_over_time(ottla_certificate_lifetime_seconds[5m]) / 10, 14 * 86400)
+          or last_over_time(ottla_certificate_expiry_timestamp_seconds[5m]) * 0 + 14 * 86400)
         labels: {severity: ticket}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+      - alert: OttlaCertificateInvalid
+        expr: last_over_time(ottla_certificate_invalid{listener!=""}[5m]) == 1
+        labels: {severity: page}
+        annotations:
+          summary: "Listener {{ $labels.listener }} of {{ $labels.instance }} has no valid certificate: new connections fail"
+      - alert: OttlaCertificateNotReloaded
+        expr: last_over_time(ottla_certificate_reload_failed[5m]) == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not taken a changed key store, trust store or CRL; its log says why"
       - alert: OttlaGroupFallsBehind
         # The last two lines keep it firing while a new coordinator cannot be sure of the lag.
         expr: >

@@ -40,6 +40,9 @@ namespace ottla {
 class ExternalAuth;  // base/external_auth.h
 class KeyRenewal;    // base/tls_profile.h
 class ObjectStore;
+namespace broker {
+struct KeySources;  // config/key_sources.h
+}  // namespace broker
 
 struct BrokerParts {
     Settings settings;
@@ -56,6 +59,8 @@ struct BrokerParts {
     std::string host_name{};
     /// Contents of the files that broker::key_files (config/tls_settings.h) names.
     std::map<std::string, std::string, std::less<>> key_files{};
+    /// Null: keys come only from the files that the settings name.
+    std::shared_ptr<const broker::KeySources> key_sources{};
     /// Takes new keys while the node runs; null: the first ones stay. It outlives the broker.
     KeyRenewal* key_renewal = nullptr;
     /// Of tests; null: nobody. It outlives the broker.

@@ -56,7 +56,7 @@ bool is_listener_store_setting(std::string_view name) {
     const Setting* const row = find_listener_setting(name);
     return row != nullptr &&
            (row->name.starts_with("ssl.keystore.") || row->name.starts_with("ssl.truststore.") ||
-            row->name == "ssl.key.password");
+            row->name == "ssl.key.password" || row->name == "ssl.crl.location");
 }
 
 bool is_fixed_listener_setting(const Settings& settings, std::string_view name) {

@@ -54,7 +54,8 @@ std::string_view shown_restart(const Setting& row) {
     if (row.update == Update::read_only) return "yes";
     // An open listener reloads its key store and trust store, and nothing else.
     const bool is_security = row.name.starts_with("ssl.") || row.name.starts_with("sasl.");
-    const bool is_store = row.name.contains("store.") || row.name == "ssl.key.password";
+    const bool is_store = row.name.contains("store.") || row.name == "ssl.key.password" ||
+                          row.name == "ssl.crl.location";
     if (is_security && !is_store) return "yes, except for a new listener";
     return row.update == Update::per_broker ? "no, per broker" : "no";
 }

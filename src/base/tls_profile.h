@@ -22,6 +22,8 @@ public:
     std::string key;
     /// PEM: who may vouch for the other side; empty: whom the system trusts.
     std::string trusted;
+    /// PEM: what these name is rejected, also on connections that are open when they are renewed.
+    std::string crls;
     ClientCertificate client_certificate = ClientCertificate::none;
     /// "TLSv1.2", "TLSv1.3"; empty: both.
     std::vector<std::string> protocols;
@@ -36,6 +38,7 @@ public:
 class KeyRenewal {
 public:
     /// Connections to come that would go by `known` go by `now`. After an error nothing has changed.
+    /// Any thread may call it.
     virtual Status renew_keys(const TlsProfilePtr& known, const TlsProfile& now) = 0;
     /// Would `renew_keys` take this profile for a listener?
     [[nodiscard]] virtual Status check_keys(const TlsProfile& profile) const = 0;

@@ -92,6 +92,7 @@ void visit_tls(auto& member, auto& tls) {
     member("tls_certificates", tls.certificates);
     member("tls_key", tls.key);
     member("tls_trusted", tls.trusted);
+    member("tls_crls", tls.crls);
     member("tls_protocols", tls.protocols);
     member("tls_ciphers", tls.ciphers);
     member("tls_checks_host", tls.checks_host);
@@ -186,6 +187,12 @@ Task<Result<Json>> send_command(Client& client, const MirrorCommand& command) {
 }
 
 }  // namespace
+
+std::map<std::string, std::string> issuer_tls_options(const TlsProfile& profile) {
+    return {{"ssl.truststore.certificates", profile.trusted},
+            {"ssl.keystore.certificate.chain", profile.certificates},
+            {"ssl.keystore.key", profile.key}};
+}
 
 Result<std::string> MirrorLogin::encode() const {
     TRY_STATUS(check_by_value(connection.sasl));

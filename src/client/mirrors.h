@@ -43,6 +43,9 @@ struct RegistryLogin {
     std::string error;
 };
 
+/// BearerLogin::tls_options for an issuer that is reached with the stores of this profile.
+std::map<std::string, std::string> issuer_tls_options(const TlsProfile& profile);
+
 /// How a mirror connects, by value. None of it makes a broker read a file, unless it `uses_own_identity`.
 struct MirrorLogin {
     ConnectionOptions connection;

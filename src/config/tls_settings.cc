@@ -7,10 +7,8 @@
 
 #include "base/listener_settings.h"
 #include "base/settings/network.h"
-#include "base/settings/tls.h"
 #include "config/http_listeners.h"
 #include "config/node_facts.h"
-#include "security/key_store.h"
 
 namespace ottla::broker {
 
@@ -40,36 +38,47 @@ public:
                 security::read_own_key(text(setting::kSslKeystoreKey) + "\n" + chain, passwords));
         }
         if (text(kKeyStore).empty()) return security::OwnKey{};
-        TRY(const std::string store, content(kKeyStore));
-        return named(kKeyStore, security::read_own_key(store, passwords));
+        TRY(const std::string_view store, content(kKeyStore, text(kKeyStore)));
+        return named(kKeyStore, security::read_own_key(store, passwords), text(kKeyStore));
     }
-    [[nodiscard]] Result<std::string> trusted() const {
+    [[nodiscard]] Result<security::TrustStore> trusted() const {
         const std::string inline_pem = text(setting::kSslTruststoreCertificates);
         if (!inline_pem.empty()) {
             return named(setting::kSslTruststoreCertificates,
-                         security::read_trusted(inline_pem, ""));
+                         security::read_trust_store(inline_pem, ""));
         }
-        if (text(kTrustStore).empty()) return std::string();
-        TRY(const std::string store, content(kTrustStore));
+        if (text(kTrustStore).empty()) return security::TrustStore{};
+        TRY(const std::string_view store, content(kTrustStore, text(kTrustStore)));
         return named(kTrustStore,
-                     security::read_trusted(store, text(setting::kSslTruststorePassword)));
+                     security::read_trust_store(store, text(setting::kSslTruststorePassword)),
+                     text(kTrustStore));
     }
+    [[nodiscard]] Result<std::string> crls() const {
+        std::string all;
+        for (const std::string& path : split_list(text(setting::kSslCrlLocation))) {
+            TRY(const std::string_view file, content(setting::kSslCrlLocation, path));
+            TRY(const std::string lists,
+                named(setting::kSslCrlLocation, security::read_crls(file), path));
+            all += lists;
+        }
+        return all;
+    }
+    [[nodiscard]] ReadStores read() const { return {own_key(), trusted(), crls()}; }
 
 private:
-    [[nodiscard]] Result<std::string> content(TextKey key) const {
-        const auto found = files_.find(text(key));
+    [[nodiscard]] Result<std::string_view> content(TextKey key, const std::string& path) const {
+        const auto found = files_.find(path);
         if (found != files_.end()) return found->second;
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: {}={}: the file cannot be read", listener_, key.name,
-                                text(key)));
+        return named<std::string_view>(
+            key, fail(ErrorCode::invalid_config, "the file cannot be read"), path);
     }
     template <class T>
-    [[nodiscard]] Result<T> named(TextKey key, Result<T> read) const {
+    [[nodiscard]] Result<T> named(TextKey key, Result<T> read, const std::string& path = {}) const {
         if (read) return read;
-        const bool is_file = key.name.ends_with(".location");
         return fail(read.error().code,
-                    fmt::format("listener {}: {}{}: {}", listener_, key.name,
-                                is_file ? "=" + text(key) : "", read.error().detail));
+                    fmt::format("{}{}{}: {}",
+                                listener_.empty() ? "" : fmt::format("listener {}: ", listener_),
+                                key.name, path.empty() ? "" : "=" + path, read.error().detail));
     }
 
     const Settings& settings_;
@@ -79,26 +88,55 @@ private:
 
 Result<std::shared_ptr<TlsProfile>> common_profile(const Stores& stores) {
     auto profile = std::make_shared<TlsProfile>();
-    TRY(security::OwnKey own, stores.own_key());
-    profile->certificates = std::move(own.certificates);
-    profile->key = std::move(own.key);
-    TRY(profile->trusted, stores.trusted());
+    TRY(const security::TlsStores read, stores.read().all());
+    set_stores(*profile, read);
     profile->protocols = split_list(stores.text(setting::kSslEnabledProtocols));
     profile->ciphers = split_list(stores.text(setting::kSslCipherSuites));
     return profile;
 }
 
+}  // namespace
+
 /// Kafka lets only a listener's own setting ask for certificates where SASL says who a client is.
-std::string client_auth(const Settings& settings,
-                        std::string_view listener,
-                        metadata::SecurityProtocol protocol) {
-    const std::string asked =
-        listener_text(settings, listener, setting::kSslClientAuth).value_or("none");
+ClientCertificate client_certificate_of(const Settings& settings,
+                                        std::string_view listener,
+                                        metadata::SecurityProtocol protocol) {
+    const auto asked = listener_text(settings, listener, setting::kSslClientAuth);
     const bool is_own = has_own_text(settings, listener, setting::kSslClientAuth);
-    return protocol == metadata::SecurityProtocol::ssl || is_own ? asked : "none";
+    if (protocol != metadata::SecurityProtocol::ssl && !is_own) return ClientCertificate::none;
+    if (asked == "required") return ClientCertificate::required;
+    return asked == "requested" ? ClientCertificate::requested : ClientCertificate::none;
 }
 
-}  // namespace
+Result<security::TlsStores> ReadStores::all() && {
+    security::TlsStores stores;
+    TRY(stores.own, std::move(own));
+    TRY(stores.trust, std::move(trust));
+    TRY(stores.crls, std::move(crls));
+    return stores;
+}
+
+ReadStores read_stores(const Settings& settings, std::string_view listener, const KeyFiles& files) {
+    return Stores(settings, listener, files).read();
+}
+
+void set_stores(TlsProfile& profile, const security::TlsStores& stores) {
+    profile.certificates = stores.own.certificates;
+    profile.key = stores.own.key;
+    profile.trusted = stores.trust.certificates;
+    profile.crls = stores.all_crls();
+}
+
+std::vector<std::string> store_files(const Settings& settings, std::string_view listener) {
+    const auto text = [&](TextKey key) {
+        return listener_text(settings, listener, key).value_or("");
+    };
+    std::vector<std::string> paths = split_list(text(setting::kSslCrlLocation));
+    paths.push_back(text(kKeyStore));
+    paths.push_back(text(kTrustStore));
+    std::erase(paths, "");
+    return paths;
+}
 
 std::vector<std::string> key_files(const Settings& settings) {
     std::set<std::string> names;
@@ -109,12 +147,25 @@ std::vector<std::string> key_files(const Settings& settings) {
     for (const ListenerConfig& listener : *listeners) all.push_back(listener.name);
     for (const auto& key : https_listeners(settings)) all.emplace_back(key.name);
     for (const std::string& listener : all) {
-        for (const TextKey key : {kKeyStore, kTrustStore}) {
-            names.insert(listener_text(settings, listener, key).value_or(""));
-        }
+        for (std::string& path : store_files(settings, listener)) names.insert(std::move(path));
     }
-    names.erase("");
     return {names.begin(), names.end()};
+}
+
+Status check_serving_key(const TlsProfile& profile, std::string_view listener) {
+    if (profile.key.empty()) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: TLS requires a private key and a certificate; set "
+                                "ssl.keystore.location",
+                                listener));
+    }
+    if (profile.ciphers.empty() && security::is_dsa_key(profile.key)) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: the private key is a DSA key, which no default "
+                                "cipher suite can use; create an RSA or EC key (keytool -keyalg)",
+                                listener));
+    }
+    return {};
 }
 
 Result<TlsProfilePtr> serving_profile(const Settings& settings,
@@ -122,21 +173,8 @@ Result<TlsProfilePtr> serving_profile(const Settings& settings,
                                       metadata::SecurityProtocol protocol,
                                       const KeyFiles& files) {
     TRY(const auto profile, common_profile(Stores(settings, listener, files)));
-    if (profile->key.empty()) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: TLS requires a private key and a certificate; set "
-                                "ssl.keystore.location",
-                                listener));
-    }
-    if (profile->ciphers.empty() && security::is_dsa_key(profile->key)) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: the private key is a DSA key, which no default "
-                                "cipher suite can use; create an RSA or EC key (keytool -keyalg)",
-                                listener));
-    }
-    const std::string asked = client_auth(settings, listener, protocol);
-    if (asked == "required") profile->client_certificate = ClientCertificate::required;
-    if (asked == "requested") profile->client_certificate = ClientCertificate::requested;
+    TRY_STATUS(check_serving_key(*profile, listener));
+    profile->client_certificate = client_certificate_of(settings, listener, protocol);
     return profile;
 }
 

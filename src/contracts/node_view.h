@@ -19,6 +19,12 @@ using Protections = std::map<std::string, ListenerProtectionPtr, std::less<>>;
 
 using TrashListing = std::vector<protocol::DescribeLogDirsResponse::OttlaTrashTopic>;
 
+/// Null where a mirror's login has no such TLS properties.
+struct MirrorKeys {
+    std::shared_ptr<const TlsProfile> source;
+    std::shared_ptr<const TlsProfile> registry;
+};
+
 class NodeView {
 public:
     [[nodiscard]] virtual health::Phase phase() const = 0;
@@ -30,6 +36,12 @@ public:
     [[nodiscard]] virtual Protections protections() const = 0;
     /// Unless `held` is zero, only that topic, which then withstands disk pressure for a while.
     [[nodiscard]] virtual Task<TrashListing> trash(Uuid held) const = 0;
+    /// For a mirror whose login is in the node's configuration: connections that are opened with this
+    /// profile get the renewed keys. It is null without TLS. Any shard may call it.
+    [[nodiscard]] virtual std::shared_ptr<const TlsProfile> mirror_profile(
+        std::string_view mirror) const = 0;
+    /// The keys that such a mirror has now, for its HTTP requests.
+    [[nodiscard]] virtual MirrorKeys mirror_keys(std::string_view mirror) const = 0;
 
 protected:
     ~NodeView() = default;

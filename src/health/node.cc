@@ -20,6 +20,11 @@ std::vector<Condition> listener_conditions(const NodeState& node) {
         found.push_back(make_condition("listener", Verdict::weak, node.listener_failure,
                                        "correct the dynamic setting `listeners`"));
     }
+    if (node.serves_no_client) {
+        found.push_back(certificate_condition(
+            Verdict::broken, "no client can connect, because no listener has a valid certificate",
+            std::string(kRenewCertificate)));
+    }
     for (const std::string& listener : node.listeners_without_keys) {
         found.push_back(make_condition(
             "listener", Verdict::weak,
@@ -88,17 +93,29 @@ std::optional<Condition> judge_disk_speed(const DiskSpeed& disk) {
         "producers wait for them: use a faster volume, or move partitions to other disks");
 }
 
+Condition certificate_condition(Verdict severity, std::string text, std::string advice) {
+    return make_condition("certificate", severity, std::move(text), std::move(advice));
+}
+
+std::string expiry_text(int64_t seconds_left) {
+    if (seconds_left < 0) return "has expired";
+    for (const auto& [unit, seconds] :
+         {std::pair{"days", 86'400}, {"hours", 3600}, {"minutes", 60}}) {
+        if (seconds_left / seconds >= 2)
+            return fmt::format("expires in {} {}", seconds_left / seconds, unit);
+    }
+    return fmt::format("expires in {} s", seconds_left);
+}
+
 std::optional<Condition> judge_certificate(const Certificate& certificate) {
-    constexpr int64_t kWarningDays = 30;
-    const int64_t days = certificate.seconds_left / 86'400;
-    if (days >= kWarningDays) return std::nullopt;
-    const bool has_expired = certificate.seconds_left < 0;
-    return make_condition(
-        "certificate", has_expired ? Verdict::weak : Verdict::good,
-        fmt::format("the certificate of {} {}", certificate.owner,
-                    has_expired ? "has expired" : fmt::format("expires in {} days", days)),
-        "renew the certificate in the broker's ssl.keystore.location; Ottla reloads it without a "
-        "restart");
+    constexpr int64_t kMaxWarningSeconds = 30LL * 86'400;
+    if (certificate.seconds_left >=
+        std::clamp<int64_t>(certificate.lifetime_seconds / 10, 0, kMaxWarningSeconds))
+        return std::nullopt;
+    return certificate_condition(certificate.seconds_left < 0 ? Verdict::weak : Verdict::good,
+                                 fmt::format("the certificate of {} {}", certificate.owner,
+                                             expiry_text(certificate.seconds_left)),
+                                 std::string(kRenewCertificate));
 }
 
 std::vector<std::string> NodeState::why_not_ready() const {
@@ -141,9 +158,7 @@ std::vector<Condition> NodeState::conditions() const {
     for (const DiskSpeed& disk : disk_speeds) {
         if (auto condition = judge_disk_speed(disk)) found.push_back(*std::move(condition));
     }
-    for (const Certificate& certificate : certificates) {
-        if (auto condition = judge_certificate(certificate)) found.push_back(*std::move(condition));
-    }
+    found.insert(found.end(), certificates.begin(), certificates.end());
     for (std::string problem : remote_problems) {
         if (pending_upload_bytes > 0 && problem == remote_problems.front())
             problem += fmt::format(" ({:.1f} MiB are not uploaded yet, and stay on the local disk)",

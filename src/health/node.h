@@ -59,8 +59,15 @@ std::optional<Condition> judge_disk_speed(const DiskSpeed& disk);
 struct Certificate {
     std::string owner;
     int64_t seconds_left = 0;
+    int64_t lifetime_seconds = 0;
 };
+inline constexpr std::string_view kRenewCertificate =
+    "renew the certificate in its file; Ottla reloads it without a restart";
+Condition certificate_condition(Verdict severity, std::string text, std::string advice);
+/// It warns in the last tenth of the lifetime, and at most 30 days before its end.
 std::optional<Condition> judge_certificate(const Certificate& certificate);
+/// "expires in 9 days", or "has expired".
+std::string expiry_text(int64_t seconds_left);
 
 enum class Phase : uint8_t { starting, serving, stopping };
 
@@ -80,6 +87,8 @@ struct NodeState {
     std::vector<std::string> address_problems;
     /// Why a listener could not be opened; empty if all are open.
     std::string listener_failure;
+    /// Every listener for clients has a certificate that is out of date.
+    bool serves_no_client = false;
 
     // Readiness does not depend on the rest.
     /// Warnings of the kind kProtectionWarning.
@@ -93,7 +102,8 @@ struct NodeState {
     std::vector<FailedCoordinator> failed_coordinators;
     std::vector<Disk> disks;
     std::vector<DiskSpeed> disk_speeds;
-    std::vector<Certificate> certificates;
+    /// Of certificates, their stores and CRLs.
+    std::vector<Condition> certificates;
     int64_t corrupt_files = 0;
     int64_t uncleanable_partitions = 0;
     int64_t retention_blocked_partitions = 0;

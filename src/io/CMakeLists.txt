@@ -1,5 +1,5 @@
 ottla_module(io EXCEPTIONS
-    UNIT auth_threads.cc block_pool.cc certificate_name.cc certificate_probe.cc commit_priority.cc
+    UNIT auth_threads.cc block_pool.cc certificate_probe.cc commit_priority.cc
         control_group.cc cpu_limit.cc descriptor_budget.cc io_threads.cc mapped_files.cc memory_limit.cc name_threads.cc
         net_address.cc page_allocator.cc page_cache.cc posix_error.cc process_files.cc process_usage.cc receive_buffer.cc saslauthd.cc
         scheduling.cc shard_ports.cc step_monitor.cc tcp_send.cc thread.cc tls.cc vector_registers.cc write_back.cc

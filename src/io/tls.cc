@@ -14,8 +14,10 @@
 #include <cstring>
 
 #include "base/ip_address.h"
-#include "io/certificate_name.h"
+#include "base/printable.h"
 #include "ottla/check.h"
+#include "security/certificate_name.h"
+#include "security/revocation.h"
 
 namespace ottla::io {
 
@@ -24,16 +26,11 @@ namespace {
 /// One record of TLS: small pieces are gathered into it, large ones are cut.
 constexpr size_t kRecord = 16UZ * 1024;
 
-template <auto Free>
-struct Freed {
-    template <class T>
-    void operator()(T* object) const {
-        Free(object);
-    }
-};
-using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
-using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
-using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
+using security::Bio;
+using security::Certificate;
+using security::Freed;
+using security::reader;
+using Key = security::PrivateKey;
 using Context = std::unique_ptr<SSL_CTX, Freed<SSL_CTX_free>>;
 
 /// The oldest reason is the one that matters.
@@ -46,10 +43,6 @@ std::string reason() {
 
 std::unexpected<Error> bad(std::string_view what) {
     return fail(ErrorCode::invalid_config, fmt::format("TLS: {}: {}", what, reason()));
-}
-
-Bio reader(const std::string& pem) {
-    return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
 }
 
 Status use_own_key(SSL_CTX& context, const TlsProfile& profile) {
@@ -162,6 +155,17 @@ int verify_mode(const TlsProfile& profile, TlsSide side) {
     return SSL_VERIFY_PEER;
 }
 
+/// OpenSSL's own check of CRLs would reject every certificate of a CA whose CRL is missing or has expired.
+int verify_peer(X509_STORE_CTX* check, void* /*argument*/) {
+    if (X509_verify_cert(check) != 1) return 0;
+    const auto* const session = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    const auto* const context = static_cast<const TlsContext*>(SSL_get_app_data(session));
+    if (!context->revokes(X509_STORE_CTX_get0_chain(check))) return 1;
+    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    return 0;
+}
+
 /// The next bytes of the chain, gathered when they lie in small pieces. The same place gives the same bytes.
 std::span<const std::byte> next_record(const Chain& chain,
                                        const SendPlace& place,
@@ -219,6 +223,7 @@ Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     SSL_CTX_set_read_ahead(made.get(), 1);
     SSL_CTX_set_num_tickets(made.get(), 0);
     SSL_CTX_set_verify(made.get(), verify_mode(profile, side), nullptr);
+    SSL_CTX_set_cert_verify_callback(made.get(), verify_peer, nullptr);
     TRY_STATUS(limit_protocols(*made, profile.protocols));
     TRY_STATUS(limit_ciphers(*made, profile.ciphers));
     if (side == TlsSide::server && profile.ciphers.empty()) TRY_STATUS(limit_groups(*made));
@@ -231,38 +236,71 @@ Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
 
 Result<std::shared_ptr<TlsContext>> TlsContext::make(const TlsProfile& profile, TlsSide side) {
     TRY(Context made, make_context(profile, side));
-    return std::shared_ptr<TlsContext>(new TlsContext(made.release(), side));
+    std::shared_ptr<TlsContext> context(new TlsContext(made.release(), side));
+    context->crls_ = std::make_shared<const security::RevocationLists>(profile.crls);
+    return context;
 }
 
-Status TlsContext::renew(const TlsProfile& profile) {
+Status TlsContext::renew(const TlsProfile& profile, RevocationListsPtr crls) {
     TRY(Context made, make_context(profile, side_));
     const std::lock_guard lock(mutex_);
     made.reset(std::exchange(current_, made.release()));  // Sessions keep theirs.
+    crls_.swap(crls);
+    renewals_.fetch_add(1, std::memory_order_release);
     return {};
+}
+
+bool TlsContext::revokes(const STACK_OF(X509) * chain) const {
+    std::unique_lock lock(mutex_);
+    const RevocationListsPtr crls = crls_;
+    lock.unlock();
+    return crls->revokes(chain);
 }
 
 SSL* TlsContext::new_session() const {
     const std::lock_guard lock(mutex_);
-    return SSL_new(current_);
+    SSL* const session = SSL_new(current_);
+    if (session != nullptr) SSL_set_app_data(session, const_cast<TlsContext*>(this));
+    return session;
 }
 
 Result<TlsContextPtr> TlsContexts::of(const TlsProfilePtr& profile, TlsSide side) {
     if (!profile) return TlsContextPtr();
     const std::lock_guard lock(mutex_);
+    std::erase_if(known_, [](const Known& known) { return known.profile.expired(); });
     for (const Known& known : known_) {
-        if (known.profile == profile && known.context->side() == side) return known.context;
+        if (known.profile.lock() == profile && known.context->side() == side) return known.context;
     }
     TRY(auto context, TlsContext::make(*profile, side));
     known_.push_back({profile, context});
     return context;
 }
 
+RevocationListsPtr TlsContexts::shared_crls(const std::string& pem) {
+    std::unique_lock lock(mutex_);
+    if (last_crls_ && pem == last_crls_pem_) return last_crls_;
+    lock.unlock();
+    auto crls = std::make_shared<const security::RevocationLists>(pem);
+    if (pem.empty()) return crls;
+    std::string text = pem;
+    RevocationListsPtr kept = crls;
+    lock.lock();
+    last_crls_pem_.swap(text);
+    last_crls_.swap(kept);
+    lock.unlock();
+    return crls;
+}
+
 Status TlsContexts::renew(const TlsProfilePtr& profile, const TlsProfile& now) {
     // Also for a side that has no connection yet: its first one must not get the old keys.
     for (const TlsSide side : {TlsSide::server, TlsSide::client}) TRY_STATUS(of(profile, side));
-    const std::lock_guard lock(mutex_);
-    for (const Known& known : known_) {
-        if (known.profile == profile) TRY_STATUS(known.context->renew(now));
+    // Shards take the lock for each connection, and large CRLs take long to parse.
+    std::unique_lock lock(mutex_);
+    const std::vector<Known> all = known_;
+    lock.unlock();
+    const RevocationListsPtr crls = shared_crls(now.crls);
+    for (const Known& known : all) {
+        if (known.profile.lock() == profile) TRY_STATUS(known.context->renew(now, crls));
     }
     return {};
 }
@@ -271,7 +309,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::make(const TlsContextPtr& contex
                                                      int descriptor,
                                                      const std::string& host,
                                                      bool checks_host) {
-    std::unique_ptr<TlsSession> made(new TlsSession(context->new_session()));
+    std::unique_ptr<TlsSession> made(new TlsSession(context));
     SSL* const session = made->session_;
     const auto refused = [] {
         return fail(ErrorCode::network_exception, "TLS: cannot create a session: " + reason());
@@ -338,7 +376,20 @@ TlsOutcome TlsSession::shake_hands() {
     return result == 1 ? TlsOutcome{} : outcome_of(result);
 }
 
+bool TlsSession::is_peer_revoked() {
+    const uint64_t renewals = context_->renewals();
+    if (renewals != checked_renewals_ && !is_peer_revoked_ && is_established()) {
+        checked_renewals_ = renewals;
+        is_peer_revoked_ = context_->revokes(SSL_get0_verified_chain(session_));
+    }
+    return is_peer_revoked_;
+}
+
 TlsOutcome TlsSession::receive(std::span<std::byte> into) {
+    if (is_peer_revoked()) {
+        return {TlsOutcome::End::failed, 0,
+                fmt::format("TLS: the certificate of {} was revoked", in_quotes(peer_name()))};
+    }
     TlsOutcome whole;
     while (whole.bytes < into.size()) {
         ERR_clear_error();
@@ -360,6 +411,12 @@ TlsOutcome TlsSession::receive(std::span<std::byte> into) {
 }
 
 Sent TlsSession::send(const Chain& chain, SendPlace& place, size_t at_most) {
+    if (is_peer_revoked()) {
+        Sent refused;
+        refused.end = Sent::End::failed;
+        refused.error = EKEYREVOKED;
+        return refused;
+    }
     std::array<std::byte, kRecord> scratch;
     std::optional<Cork> cork;
     if (chain.size() > kRecord) cork.emplace(SSL_get_fd(session_));
@@ -402,7 +459,7 @@ void TlsSession::say_goodbye() {
 std::string TlsSession::peer_name() const {
     const Certificate certificate(SSL_get1_peer_certificate(session_));
     if (!certificate) return {};
-    return certificate_name(*X509_get_subject_name(certificate.get()));
+    return security::certificate_name(*X509_get_subject_name(certificate.get()));
 }
 
 }  // namespace ottla::io

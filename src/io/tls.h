@@ -6,11 +6,13 @@
 //                (client), so that a stranger who is slow costs a descriptor and nothing else
 //
 // A write that the socket did not take whole is repeated with the same bytes: they are sealed already. No renegotiation, no
-// compression; sessions are not resumed, so that a certificate counts for every connection.
+// compression; sessions are not resumed, so that a certificate counts for every connection. After each renewal, a session checks
+// its peer against the new CRLs before it receives or sends anything more.
 #pragma once
 
 #include <openssl/ssl.h>
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,7 +23,13 @@
 #include "base/tls_profile.h"
 #include "io/tcp_send.h"
 
+namespace ottla::security {
+class RevocationLists;
+}  // namespace ottla::security
+
 namespace ottla::io {
+
+using RevocationListsPtr = std::shared_ptr<const security::RevocationLists>;
 
 enum class TlsSide : uint8_t { server, client };
 
@@ -33,8 +41,12 @@ public:
     TlsContext(const TlsContext&) = delete;
     TlsContext& operator=(const TlsContext&) = delete;
 
-    /// For sessions to come; those that there are go on as they are. After an error nothing has changed.
-    Status renew(const TlsProfile& profile);
+    /// For sessions to come; those that there are go on as they are, unless `crls` revoke their peer.
+    /// After an error nothing has changed.
+    Status renew(const TlsProfile& profile, RevocationListsPtr crls);
+    [[nodiscard]] bool revokes(const STACK_OF(X509) * chain) const;
+    /// It grows with each renewal.
+    [[nodiscard]] uint64_t renewals() const { return renewals_.load(std::memory_order_acquire); }
     /// Of the profile that counts now. Null if OpenSSL fails.
     [[nodiscard]] SSL* new_session() const;
     [[nodiscard]] TlsSide side() const { return side_; }
@@ -43,6 +55,8 @@ private:
     TlsContext(SSL_CTX* context, TlsSide side) : current_(context), side_(side) {}
     mutable std::mutex mutex_;
     SSL_CTX* current_;
+    RevocationListsPtr crls_;
+    std::atomic<uint64_t> renewals_{0};
     const TlsSide side_;
 };
 using TlsContextPtr = std::shared_ptr<const TlsContext>;
@@ -56,12 +70,17 @@ public:
     Status renew(const TlsProfilePtr& profile, const TlsProfile& now);
 
 private:
+    /// Listeners usually have the same CRLs, and large ones take much memory.
+    RevocationListsPtr shared_crls(const std::string& pem);
+
     struct Known {
-        TlsProfilePtr profile;
+        std::weak_ptr<const TlsProfile> profile;
         std::shared_ptr<TlsContext> context;
     };
     std::mutex mutex_;
     std::vector<Known> known_;
+    std::string last_crls_pem_;
+    RevocationListsPtr last_crls_;
 };
 
 /// What an operation on the session came to.
@@ -96,13 +115,20 @@ public:
     [[nodiscard]] bool wants_read() const { return SSL_want_read(session_); }
     /// Tells the other side that this was all, if there is room for it.
     void say_goodbye();
-    /// The name in the peer's certificate (io/certificate_name.h); empty without one.
+    /// The name in the peer's certificate (security/certificate_name.h); empty without one.
     [[nodiscard]] std::string peer_name() const;
 
 private:
-    explicit TlsSession(SSL* session) : session_(session) {}
+    explicit TlsSession(TlsContextPtr context)
+        : context_(std::move(context)),
+          checked_renewals_(context_->renewals()),
+          session_(context_->new_session()) {}
     TlsOutcome outcome_of(int result);
+    [[nodiscard]] bool is_peer_revoked();
 
+    const TlsContextPtr context_;
+    uint64_t checked_renewals_;
+    bool is_peer_revoked_ = false;
     SSL* session_;
     bool amid_record_ = false;
 };

@@ -81,6 +81,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
             broker::controller_endpoints(facts.settings, parts.host_name));
     }
     TRY_STATUS(node::read_protection(facts, parts.key_files));
+    if (parts.key_sources) TRY_STATUS(node::check_crl_requirement(facts, *parts.key_sources));
     TRY_STATUS(node::attach_authentication(facts, parts.external_auth, parts.log));
     TRY(facts.advertised, broker::advertised_listeners(facts.settings));
     facts.auto_advertise = facts.advertised.empty();
@@ -95,6 +96,7 @@ public:
                 std::vector<node::InitialTopic> topics,
                 BrokerParts parts)
         : facts_(std::move(facts)), ports_(std::move(parts.shards)), log_(parts.log) {
+        const bool has_peers = !setup.others.empty();
         std::vector<node::Features> features;
         for (const Ports& ports : ports_) {
             shards_.push_back(std::make_unique<broker::Shard>(
@@ -112,7 +114,9 @@ public:
         controller_server_ = std::make_unique<server::ControllerServer>(control, node_->quorum());
         admin_port_ = std::make_unique<node::AdminPort>(services);
         shards_.front()->add_routes(admin_port_->router());
-        certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
+        certificates_ = std::make_unique<node::Certificates>(
+            services, parts.key_renewal,
+            parts.key_sources ? *parts.key_sources : broker::KeySources(), has_peers);
         listeners_ = std::make_unique<node::BrokerListeners>(services, *server_, *certificates_,
                                                              node_->registration());
         if (facts_.is_broker && !topics.empty())
@@ -216,6 +220,7 @@ private:
         co_await on_control(
             node_->registration().check_addresses(listeners_->advertised(), std::move(bound)));
         CO_TRY_STATUS(co_await on_control(node_->join(listeners_->advertised())));
+        certificates_->on_joined();
         co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
@@ -223,6 +228,16 @@ private:
         shards_.front()->on_serving();
         co_await on_control(start_finishing_recovery());
         co_return Status();
+    }
+
+    /// The clients of a dedicated controller are the other nodes.
+    bool serves_no_client() const {
+        const auto can_serve = [this](const auto& one) {
+            return certificates_->can_serve(one.name);
+        };
+        if (!facts_.is_broker) return std::ranges::none_of(facts_.controller_listeners, can_serve);
+        const std::vector<node::AdvertisedListener> open = listeners_->bound();
+        return !open.empty() && std::ranges::none_of(open, can_serve);
     }
 
     // broker::NodeView
@@ -233,13 +248,20 @@ private:
         std::ranges::copy(server_->listeners_without_keys(),
                           std::back_inserter(state.listeners_without_keys));
         state.listener_failure = listeners_->failure();
-        state.certificates = certificates_->expiries();
+        state.certificates = certificates_->conditions();
+        state.serves_no_client = serves_no_client();
         co_return state;
     }
     Task<bool> had_clean_shutdown() const override { return on_control(were_logs_closed()); }
     broker::Protections protections() const override { return listeners_->protections(); }
     Task<broker::TrashListing> trash(Uuid held) const override {
         return on_control(node_->trash().list(held));
+    }
+    TlsProfilePtr mirror_profile(std::string_view mirror) const override {
+        return certificates_->mirror_profile(mirror);
+    }
+    broker::MirrorKeys mirror_keys(std::string_view mirror) const override {
+        return certificates_->mirror_keys(mirror);
     }
 
     broker::NodeFacts facts_;

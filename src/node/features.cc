@@ -34,8 +34,8 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     registry::RegistryFeature registry =
         registry::make_registry(frontend, groups.reporter, forwarded);
     rest::RestFeature rest = rest::make_rest(frontend, registry.schemas, forwarded);
-    mirroring::MirroringFeature mirrors =
-        mirroring::make_mirroring(frontend, groups.mirrored_offsets, registry.schemas, forwarded);
+    mirroring::MirroringFeature mirrors = mirroring::make_mirroring(
+        frontend, groups.mirrored_offsets, registry.schemas, forwarded, node);
     shard.add(std::move(mirrors.feature));
     // In this order, HTTP requests are drained while the registry runs, and their waits end before the listeners close.
     shard.add(std::move(rest.feature));

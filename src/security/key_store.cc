@@ -18,27 +18,6 @@ namespace ottla::security {
 
 namespace {
 
-struct FreeCertificates {
-    void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
-};
-using Certificates = std::unique_ptr<STACK_OF(X509), FreeCertificates>;
-
-Certificates all_certificates(std::string_view pem) {
-    Certificates all(sk_X509_new_null());
-    if (pem.empty()) return all;
-    const Bio in = reader(pem);
-    while (X509* const one = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)) {
-        sk_X509_push(all.get(), one);
-    }
-    ERR_clear_error();
-    return all;
-}
-
-/// Null without one.
-Certificate first_certificate(std::string_view pem) {
-    return Certificate(sk_X509_shift(all_certificates(pem).get()));
-}
-
 Result<Certificate> parse_certificate(std::string_view der) {
     Certificate certificate = from_der<X509, X509_free>(d2i_X509, der);
     if (!certificate) return bad_store("a certificate in the store cannot be parsed");
@@ -154,6 +133,27 @@ Result<OwnKey> own_key_of_pem(std::string_view store, const StorePasswords& pass
     return own_key(*key, certificates);
 }
 
+/// Takes one CRL from the front of `der`, and returns it as PEM.
+Result<std::string> take_crl(std::string_view& der) {
+    const unsigned char* end = bytes_of(der);
+    if (!Crl(d2i_X509_CRL(nullptr, &end, static_cast<long>(der.size()))))
+        return bad_store("a CRL cannot be parsed; it must be in PEM or DER format");
+    const std::string_view taken = der.substr(0, static_cast<size_t>(end - bytes_of(der)));
+    der.remove_prefix(taken.size());
+    return to_pem({.label = "X509 CRL", .der = std::string(taken)});
+}
+
+Result<std::string> pem_crls(std::string_view text) {
+    TRY(const std::vector<PemBlock> blocks, pem_blocks(text, "CRL"));
+    std::string all;
+    for (const PemBlock& block : blocks) {
+        std::string_view der = block.der;
+        TRY(const std::string one, take_crl(der));
+        all += one;
+    }
+    return all;
+}
+
 bool is_text_store(std::string_view store) {
     return is_pem(store) && !is_jks(store) && !is_pkcs12(store);
 }
@@ -209,59 +209,34 @@ Result<std::string> read_trusted(std::string_view store, const std::string& pass
     return all;
 }
 
+Result<TrustStore> read_trust_store(std::string_view store, const std::string& password) {
+    TrustStore trust;
+    TRY(trust.certificates, read_trusted(store, password));
+    if (is_text_store(store)) {
+        TRY(trust.crls, pem_crls(store));
+    }
+    return trust;
+}
+
+Result<std::string> read_crls(std::string_view file) {
+    if (is_utf16(file) && !file.starts_with('\x30'))
+        return bad_store("the file is UTF-16 text; save it as UTF-8");
+    std::string all;
+    if (is_pem(file)) {
+        TRY(all, pem_crls(file));
+    } else {
+        while (!file.empty() && (all.empty() || !java_trim(file).empty())) {
+            TRY(const std::string one, take_crl(file));
+            all += one;
+        }
+    }
+    if (all.empty()) return bad_store("the file has no CRL");
+    return all;
+}
+
 bool is_dsa_key(std::string_view key) {
     const PrivateKey parsed(PEM_read_bio_PrivateKey(reader(key).get(), nullptr, nullptr, nullptr));
     return parsed && EVP_PKEY_get_base_id(parsed.get()) == EVP_PKEY_DSA;
-}
-
-std::optional<WallTime> valid_until(std::string_view certificates) {
-    const Certificate first = first_certificate(certificates);
-    const std::unique_ptr<ASN1_TIME, Freed<ASN1_TIME_free>> epoch(ASN1_TIME_set(nullptr, 0));
-    int days = 0;
-    int seconds = 0;
-    if (!first ||
-        ASN1_TIME_diff(&days, &seconds, epoch.get(), X509_get0_notAfter(first.get())) != 1) {
-        return std::nullopt;
-    }
-    return WallTime{(int64_t{days} * 24 * 3600 + seconds) * 1000};
-}
-
-bool have_same_subject(std::string_view certificates, std::string_view others) {
-    const Certificate one = first_certificate(certificates);
-    const Certificate other = first_certificate(others);
-    return one && other && X509_subject_name_cmp(one.get(), other.get()) == 0;
-}
-
-std::set<std::string> alternative_names(std::string_view certificates) {
-    const Certificate first = first_certificate(certificates);
-    if (!first) return {};
-    const std::unique_ptr<GENERAL_NAMES, Freed<GENERAL_NAMES_free>> names(
-        static_cast<GENERAL_NAMES*>(
-            X509_get_ext_d2i(first.get(), NID_subject_alt_name, nullptr, nullptr)));
-    std::set<std::string> encoded;
-    for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-        unsigned char* der = nullptr;
-        const int size = i2d_GENERAL_NAME(sk_GENERAL_NAME_value(names.get(), i), &der);
-        if (size > 0) encoded.emplace(der, der + size);
-        OPENSSL_free(der);
-    }
-    return encoded;
-}
-
-Status check_trusted(std::string_view certificates, std::string_view trusted, WallTime now) {
-    const Certificates chain = all_certificates(certificates);
-    const Certificates anchors = all_certificates(trusted);
-    const std::unique_ptr<X509_STORE, Freed<X509_STORE_free>> store(X509_STORE_new());
-    if (trusted.empty()) X509_STORE_set_default_paths(store.get());
-    for (int i = 0; i < sk_X509_num(anchors.get()); ++i) {
-        X509_STORE_add_cert(store.get(), sk_X509_value(anchors.get(), i));
-    }
-    const std::unique_ptr<X509_STORE_CTX, Freed<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
-    X509_STORE_CTX_init(check.get(), store.get(), sk_X509_value(chain.get(), 0), chain.get());
-    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
-    X509_STORE_CTX_set_time(check.get(), 0, now.value() / 1000);
-    if (X509_verify_cert(check.get()) == 1) return {};
-    return bad_store(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())));
 }
 
 }  // namespace ottla::security

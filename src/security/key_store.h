@@ -12,19 +12,35 @@
 // format can. pure
 #pragma once
 
-#include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "ottla/result.h"
-#include "ottla/types.h"
 
 namespace ottla::security {
 
 struct OwnKey {
     std::string certificates;  ///< PEM, our own first
     std::string key;           ///< PEM, not encrypted
+    bool operator==(const OwnKey&) const = default;
+};
+
+/// Both are PEM.
+struct TrustStore {
+    std::string certificates;
+    std::string crls;
+    bool operator==(const TrustStore&) const = default;
+};
+
+/// All that one side of TLS takes from files.
+struct TlsStores {
+    OwnKey own{};
+    TrustStore trust{};
+    /// PEM, from files of their own.
+    std::string crls{};
+
+    [[nodiscard]] std::string all_crls() const { return trust.crls + crls; }
+    bool operator==(const TlsStores&) const = default;
 };
 
 struct StorePasswords {
@@ -36,16 +52,11 @@ struct StorePasswords {
 Result<OwnKey> read_own_key(std::string_view store, const StorePasswords& passwords);
 /// The certificates that a store says to trust, and that of its own key, as Java does; PEM.
 Result<std::string> read_trusted(std::string_view store, const std::string& password);
+/// The same, with the CRLs that a PEM store has.
+Result<TrustStore> read_trust_store(std::string_view store, const std::string& password);
+/// A file with at least one CRL, in PEM or DER. The result is PEM.
+Result<std::string> read_crls(std::string_view file);
 /// `key` is OwnKey::key.
 bool is_dsa_key(std::string_view key);
-/// When the first certificate of a PEM runs out; nothing without one.
-std::optional<WallTime> valid_until(std::string_view certificates);
-
-/// What a renewed certificate is compared by; all take the first certificate of a PEM.
-bool have_same_subject(std::string_view certificates, std::string_view others);
-/// Its subject alternative names, each in DER.
-std::set<std::string> alternative_names(std::string_view certificates);
-/// Would a peer that trusts `trusted` (empty: whom the system trusts) accept it at that time?
-Status check_trusted(std::string_view certificates, std::string_view trusted, WallTime now);
 
 }  // namespace ottla::security

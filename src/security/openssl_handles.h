@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "ottla/result.h"
+#include "ottla/types.h"
 
 namespace ottla::security {
 
@@ -23,6 +24,7 @@ struct Freed {
 };
 using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
 using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
+using Crl = std::unique_ptr<X509_CRL, Freed<X509_CRL_free>>;
 using PrivateKey = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
 
 inline const unsigned char* bytes_of(std::string_view text) {
@@ -32,6 +34,14 @@ inline const unsigned char* bytes_of(std::string_view text) {
 inline std::string_view view_of(const ASN1_STRING* bytes) {
     return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(bytes)),
             static_cast<size_t>(ASN1_STRING_length(bytes))};
+}
+
+inline WallTime to_wall_time(const ASN1_TIME& time) {
+    const std::unique_ptr<ASN1_TIME, Freed<ASN1_TIME_free>> epoch(ASN1_TIME_set(nullptr, 0));
+    int days = 0;
+    int seconds = 0;
+    ASN1_TIME_diff(&days, &seconds, epoch.get(), &time);
+    return WallTime{(int64_t{days} * 24 * 3600 + seconds) * 1000};
 }
 
 inline Bio reader(std::string_view bytes) {

@@ -13,6 +13,7 @@ import socket
 import tempfile
 import unittest
 
+from dated_certificate import dated_certificate
 from harness import OTTLA, Broker, cli, free_port, run
 from local_cluster import LocalCluster, ask, states, wait_until
 from messages import Connection
@@ -49,9 +50,7 @@ class Doctor(unittest.TestCase):
         closed.bind(("127.0.0.1", 0))
         cls.closed = f"127.0.0.1:{closed.getsockname()[1]}"
         for name, address in (("good", "127.0.0.1"), ("other", "127.0.0.2")):
-            request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", f"/CN={name}", "-days", "10"]
-            made = run(*request, "-addext", f"subjectAltName=IP:{address}", "-keyout", "-")
-            (folder / f"{name}.pem").write_bytes(made.stdout)
+            (folder / f"{name}.pem").write_bytes(dated_certificate(name, -100, 10, f"IP:{address}"))
         good = (folder / "good.pem").read_bytes()
         expired = run("openssl", "x509", "-in", folder / "good.pem", "-key", folder / "good.pem", "-days", "-1").stdout
         (folder / "expired.pem").write_bytes(good[: good.index(b"-----BEGIN CERT")] + expired)

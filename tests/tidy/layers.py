@@ -49,6 +49,7 @@ EXTRA = {
     "src/raft/raft": {"storage"},  # the epochs of its log are kept as those of every log
     "src/raft/metadata_": {"storage"},
     "src/raft/format": {"storage"},
+    "src/io/tls.cc": {"security"},  # handshakes and renewals judge certificates by the same code
     "src/audit/file_sink": {"storage"},
     "src/controller/decision_batches": {"raft"},
     "src/controller/driver": {"raft"},
@@ -67,7 +68,7 @@ THIRD_PARTY = {
     "expat.h": ("src/remote/store/xml.cc",),
     "pcre2.h": ("src/security/java_regex.cc",),
     "unicase.h": ("src/security/java_regex.cc",),
-    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/unit/io/certificate_name_test"),
+    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/unit/security/"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
     "spdlog/": ("src/app/daemon/log_queue",),

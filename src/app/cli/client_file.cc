@@ -50,9 +50,7 @@ Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values)
         if (!set) return bad_client_file(file, set.error().detail);
     }
     broker::KeyFiles files;
-    for (const std::string_view name : {"ssl.keystore.location", "ssl.truststore.location"}) {
-        const std::string path = trimmed_property(values, name);
-        if (path.empty()) continue;
+    for (const std::string& path : broker::store_files(settings, "")) {
         TRY(files[path], read_text_file(path));
     }
     return broker::connecting_profile(settings, "", files);

@@ -103,7 +103,8 @@ std::map<std::string, std::string> take_invalid(Entries& entries) {
 }
 
 /// The checks of listeners, quorum, key stores and plugins that a node makes before it starts.
-Status check_node(const Settings& settings, Logger& log) {
+Status check_node(const Configured& configured, Logger& log) {
+    const Settings& settings = configured.settings;
     adopt_krb5_conf();
     io::Backend backend({.shards = 1, .is_broker = true});
     BrokerParts parts{.settings = settings,
@@ -114,6 +115,7 @@ Status check_node(const Settings& settings, Logger& log) {
     for (const std::string& name : broker::key_files(settings)) {
         if (auto content = read_text_file(name)) parts.key_files.emplace(name, *std::move(content));
     }
+    parts.key_sources = std::make_shared<const broker::KeySources>(configured.key_sources);
     parts.key_renewal = &backend;
     parts.external_auth = &backend.external_auth();
     TRY(const ObjectStores stores, open_broker_stores(backend, settings));
@@ -190,7 +192,7 @@ Status check(Arguments& arguments) {
     WarningList warnings;
     warnings.lines = configured.warnings;
     const Status starts = invalid.empty()
-                              ? check_node(configured.settings, warnings)
+                              ? check_node(configured, warnings)
                               : fail(ErrorCode::invalid_config, invalid.begin()->second);
     for (const std::string& note : configured.notes) notice(note);
     for (const std::string& warning : warnings.lines)

@@ -7,7 +7,6 @@
 #include "app/common/error_text.h"
 #include "io/certificate_probe.h"
 #include "protocol/sasl_handshake.h"
-#include "security/key_store.h"
 
 namespace ottla::app {
 namespace {
@@ -116,12 +115,12 @@ Task<Result<protocol::MetadataResponse>> try_bootstrap(Target target) {
     co_return response;
 }
 
-Task<std::optional<WallTime>> certificate_expiry(Target target) {
+Task<std::optional<security::Validity>> certificate_validity(Target target) {
     const auto pem = io::probe_certificate(target.endpoint,
                                            std::chrono::ceil<std::chrono::seconds>(target.timeout));
     // The probe blocks. The event loop must read the clock again, or the next deadline would be over already.
     (void)co_await target.ports.runtime.sleep_for(std::chrono::milliseconds(1));
-    co_return pem ? security::valid_until(*pem) : std::nullopt;
+    co_return pem ? security::validity_of(*pem) : std::nullopt;
 }
 
 Task<Finding> diagnose(Target target, Error failure) {
@@ -152,8 +151,8 @@ Task<Finding> diagnose(Target target, Error failure) {
                           "is a broker, but failed to serve this client: " + error_text(failure),
                           "see the broker's log, and `ottla cluster health` at another broker");
     }
-    const auto expiry = co_await certificate_expiry(target);
-    if (expiry && has_tls) co_return explain_tls(target, failure, *expiry);
+    const auto expiry = co_await certificate_validity(target);
+    if (expiry && has_tls) co_return explain_tls(target, failure, expiry->until);
     if (expiry) {
         co_return problem(
             "tls", target, "expects TLS, but this client connects without it",

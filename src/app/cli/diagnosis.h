@@ -7,6 +7,7 @@
 #include "app/cli/findings.h"
 #include "client/connection.h"
 #include "protocol/metadata.h"
+#include "security/certificate_checks.h"
 
 namespace ottla::app {
 
@@ -22,7 +23,7 @@ struct Target {
 Task<Result<protocol::MetadataResponse>> try_bootstrap(Target target);
 /// `failure` is the error of try_bootstrap.
 Task<Finding> diagnose(Target target, Error failure);
-/// When the certificate at the target expires; nothing if it does not speak TLS.
-Task<std::optional<WallTime>> certificate_expiry(Target target);
+/// Of the certificate at the target; nothing if it does not speak TLS.
+Task<std::optional<security::Validity>> certificate_validity(Target target);
 
 }  // namespace ottla::app

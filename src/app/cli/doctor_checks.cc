@@ -22,13 +22,12 @@ Finding finding_of(const health::Condition& condition) {
             condition.text, condition.advice};
 }
 
-Finding judge_certificate(std::string_view address, int64_t ms_until_expiry) {
-    const auto condition =
-        health::judge_certificate({std::string(address), ms_until_expiry / 1000});
-    if (condition) return finding_of(*condition);
+Finding certificate_finding(const health::Certificate& certificate) {
+    if (const auto condition = health::judge_certificate(certificate))
+        return finding_of(*condition);
     return {Finding::State::ok, "certificate",
-            fmt::format("the certificate of {} expires in {} days", address,
-                        ms_until_expiry / 86'400'000)};
+            fmt::format("the certificate of {} {}", certificate.owner,
+                        health::expiry_text(certificate.seconds_left))};
 }
 
 Finding judge_clock(int32_t controller, int64_t its_time, int64_t sent, int64_t received) {

@@ -11,7 +11,7 @@ namespace ottla::app {
 Finding finding_of(const health::Check& check);
 Finding finding_of(const health::Condition& condition);
 
-Finding judge_certificate(std::string_view address, int64_t ms_until_expiry);
+Finding certificate_finding(const health::Certificate& certificate);
 /// The controller read its clock between `sent` and `received` of this machine's clock, all in ms.
 Finding judge_clock(int32_t controller, int64_t its_time, int64_t sent, int64_t received);
 Finding judge_disk(int32_t broker,

@@ -64,11 +64,11 @@ private:
 
     Task<> check_certificate(Target target) {
         if (!target.options.tls || !certificates_seen_.insert(target.endpoint).second) co_return;
-        const auto expiry = co_await certificate_expiry(target);
-        if (!expiry) co_return;
-        findings_.push_back(
-            judge_certificate(to_string(target.endpoint),
-                              expiry->value() - target.ports.runtime.wall_time().value()));
+        const auto validity = co_await certificate_validity(target);
+        if (!validity) co_return;
+        const int64_t left_ms = validity->until.value() - target.ports.runtime.wall_time().value();
+        findings_.push_back(certificate_finding(
+            {to_string(target.endpoint), left_ms / 1000, validity->lifetime_seconds()}));
     }
 
     Task<> check_bootstrap(Session session, Endpoint endpoint) {

@@ -79,6 +79,30 @@ Result<std::string> ConfigProviders::resolve(std::string_view value) const {
     }
 }
 
+Status ConfigProviders::resolve_entry(Entry& entry) const {
+    if (providers_.empty() || !entry.value.contains("${")) return {};
+    std::vector<std::string> files;
+    ConfigProviders recording = *this;
+    recording.read_ = [this, &files](const std::string& name) {
+        Result<std::string> content = read_(name);
+        if (content) files.push_back(name);
+        return content;
+    };
+    TRY(std::string value, recording.resolve(entry.value));
+    auto again = [providers = *this, written = entry.value](const broker::KeyFiles& contents) {
+        ConfigProviders reading = providers;
+        reading.read_ = [&contents](const std::string& name) -> Result<std::string> {
+            const auto found = contents.find(name);
+            if (found == contents.end()) return bad_provider("the file cannot be read");
+            return found->second;
+        };
+        return reading.resolve(written);
+    };
+    entry.value = std::move(value);
+    if (!files.empty()) entry.provided = provided_value(std::move(files), std::move(again));
+    return {};
+}
+
 Result<std::string> ConfigProviders::look_up(const Provider& provider,
                                              std::string_view reference) const {
     if (provider.kind == Kind::environment) {

@@ -27,6 +27,8 @@ public:
                                         ReadFile read);
     /// The value with what its references stand for. Errors name the reference, never what it stands for.
     [[nodiscard]] Result<std::string> resolve(std::string_view value) const;
+    /// Resolves the value of an entry, and records how to do so again when its files have changed.
+    Status resolve_entry(Entry& entry) const;
 
 private:
     enum class Kind : uint8_t { file, directory, environment };
@@ -43,7 +45,7 @@ private:
 
     std::map<std::string, Provider, std::less<>> providers_;
     std::map<std::string, std::string> environment_;
-    ReadFile read_ = nullptr;
+    std::function<Result<std::string>(const std::string& name)> read_;
 };
 
 /// Of the keys that say what a provider is, which are no settings.

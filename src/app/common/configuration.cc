@@ -51,6 +51,7 @@ public:
         configured_.warnings = std::move(warnings);
     }
     Status take(const Entry& entry) {
+        if (entry.provided) configured_.key_sources.provided[entry.key] = entry.provided;
         if (entry.key.starts_with(mirror_setting::kPrefix)) {
             configured_.of_mirrors.emplace_back(entry.key, entry.value);
             return {};
@@ -189,13 +190,13 @@ Result<std::set<std::string>> resolve(const Sources& sources, std::vector<Entry>
     std::set<std::string> provided;
     for (Entry& entry : entries) {
         if (!is_setting(entry.key)) continue;
-        auto resolved = providers.resolve(entry.value);
+        const std::string written = entry.value;
+        const Status resolved = providers.resolve_entry(entry);
         if (!resolved) {
             return fail(ErrorCode::invalid_config,
                         fmt::format("{}: {}={}", entry.from, entry.key, resolved.error().detail));
         }
-        if (*resolved != entry.value) provided.insert(entry.key);
-        entry.value = *std::move(resolved);
+        if (entry.value != written) provided.insert(entry.key);
     }
     return provided;
 }
@@ -245,6 +246,8 @@ Status add_variables(const Sources& sources,
     TRY(const KeyValues mounted, std::move(secrets));
     collected.entries.add(variables.values, Settings::Source::environment, "environment");
     collected.entries.add(mounted, Settings::Source::environment, "mounted files");
+    follow_mounted_passwords(environment, collected.entries);
+    collected.requires_crl = requires_revocation_checks(environment);
     collected.warnings = std::move(variables.warnings);
     if (sources.is_image) return {};
     collected.variables = std::move(variables.names);
@@ -342,6 +345,7 @@ Result<Configured> validate(Collected collected) {
     }
     configured->variables = std::move(collected.variables);
     configured->notes = std::move(collected.notes);
+    configured->key_sources.requires_crl = collected.requires_crl;
     return configured;
 }
 

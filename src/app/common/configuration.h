@@ -46,6 +46,8 @@ struct Configured {
     KeyValues of_mirrors{};
     /// It is empty in the container image, where variables are the usual source.
     VariableNames variables{};
+    /// daemon/mirror_sources.h adds the mirrors.
+    broker::KeySources key_sources{};
 };
 
 /// What the sources say, in order of strength. `file_name` is for messages; empty without a file,
@@ -69,6 +71,7 @@ struct Collected {
     std::vector<std::string> warnings;
     VariableNames variables{};
     std::vector<std::string> notes{};
+    bool requires_crl = false;
 
     [[nodiscard]] SensitiveSettings sensitive() const;
 };

@@ -119,6 +119,20 @@ void adopt_krb5_conf() {
     if (!file.empty()) setenv("KRB5_CONFIG", file.c_str(), 1);
 }
 
+void follow_mounted_passwords(const VariableMap& environment, Entries& entries) {
+    for (const SecretVariable& variable : kVariables) {
+        const std::string name = variable_value(environment, variable.name);
+        if (!name.empty() && variable.is_password)
+            entries.follow_file(variable.setting, std::string(kFolder) + name);
+    }
+}
+
+bool requires_revocation_checks(const VariableMap& environment) {
+    std::string value = system_property(environment, "com.sun.net.ssl.checkRevocation");
+    std::erase_if(value, [](char c) { return c == '"' || c == '\''; });
+    return ascii_lower(value) == "true";
+}
+
 std::string_view mounted_variable_of(std::string_view setting) {
     const auto* const found = std::ranges::find(kVariables, setting, &SecretVariable::setting);
     if (found != std::end(kVariables)) return found->name;

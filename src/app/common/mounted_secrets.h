@@ -20,6 +20,11 @@ namespace ottla::app {
 using ReadFile = Result<std::string> (*)(const std::string& name);
 Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& environment,
                                   ReadFile read);
+/// Records the files of the passwords among `entries`, which has those of `mounted_secrets`.
+void follow_mounted_passwords(const std::map<std::string, std::string>& environment,
+                              Entries& entries);
+/// Whether KAFKA_OPTS has -Dcom.sun.net.ssl.checkRevocation=true.
+bool requires_revocation_checks(const std::map<std::string, std::string>& environment);
 /// The variable behind a setting that `mounted_secrets` has returned.
 std::string_view mounted_variable_of(std::string_view setting);
 /// Whether a variable is one of them, and no setting by itself.

@@ -10,6 +10,23 @@
 
 namespace ottla::app {
 
+broker::ProvidedValuePtr provided_value(std::vector<std::string> files, ComputeValue compute) {
+    class FromFiles final : public broker::ProvidedValue {
+    public:
+        FromFiles(std::vector<std::string> files, ComputeValue compute)
+            : files_(std::move(files)), compute_(std::move(compute)) {}
+        [[nodiscard]] const std::vector<std::string>& files() const override { return files_; }
+        [[nodiscard]] Result<std::string> compute(const broker::KeyFiles& contents) const override {
+            return compute_(contents);
+        }
+
+    private:
+        std::vector<std::string> files_;
+        ComputeValue compute_;
+    };
+    return std::make_shared<const FromFiles>(std::move(files), std::move(compute));
+}
+
 void Entries::add(const KeyValues& values, Settings::Source source, std::string_view from) {
     std::map<std::string, size_t> positions;
     for (size_t i = 0; i < all.size(); ++i) positions.emplace(all[i].key, i);
@@ -24,10 +41,20 @@ void Entries::set(std::string_view key, std::string value) {
     const auto found = std::ranges::find(all, key, &Entry::key);
     if (found != all.end()) {
         found->value = std::move(value);
+        found->provided = {};
         return;
     }
     all.push_back(
         {std::string(key), std::move(value), Settings::Source::environment, "environment"});
+}
+
+void Entries::follow_file(std::string_view key, const std::string& path) {
+    const auto found = std::ranges::find(all, key, &Entry::key);
+    CHECK(found != all.end(), "only a setting that exists follows a file");
+    found->provided = provided_value({path}, [path](const broker::KeyFiles& contents) {
+        const std::string_view text = without_byte_order_mark(contents.at(path));
+        return std::string(text.substr(0, text.find_last_not_of("\r\n") + 1));
+    });
 }
 
 void Entries::set_default(std::string_view key, std::string value) {

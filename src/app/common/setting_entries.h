@@ -3,11 +3,13 @@
 // and where it came from. pure
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/properties.h"
+#include "config/key_sources.h"
 #include "ottla/settings.h"
 
 namespace ottla::app {
@@ -18,7 +20,12 @@ struct Entry {
     Settings::Source source;
     /// For messages: a file's name, "environment", a variable's name or "--override".
     std::string from;
+    /// Null unless the value was taken from files.
+    broker::ProvidedValuePtr provided{};
 };
+
+using ComputeValue = std::function<Result<std::string>(const broker::KeyFiles& contents)>;
+broker::ProvidedValuePtr provided_value(std::vector<std::string> files, ComputeValue compute);
 
 class Entries {
 public:
@@ -28,6 +35,8 @@ public:
     void set(std::string_view key, std::string value);
     /// The same, unless the key has a value that is not blank.
     void set_default(std::string_view key, std::string value);
+    /// Records that the value of an existing entry is the text of a file, without its last line ends.
+    void follow_file(std::string_view key, const std::string& path);
     void erase(std::string_view key);
 
     [[nodiscard]] const Entry* find(std::string_view key) const;

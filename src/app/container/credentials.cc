@@ -83,6 +83,8 @@ Status add_bitnami_key_stores(Draft& draft) {
     if (is_pem) {
         entries.set("ssl.keystore.key", draft.host.read(key).value_or(""));
         entries.set("ssl.keystore.certificate.chain", draft.host.read(store).value_or(""));
+        entries.follow_file("ssl.keystore.key", key);
+        entries.follow_file("ssl.keystore.certificate.chain", store);
         return {};
     }
     entries.set("ssl.keystore.location", store);

@@ -145,6 +145,19 @@ Result<std::vector<std::string>> apply_rules(Draft& draft, const std::string& fi
     return directories;
 }
 
+/// A key or a password that NAME_FILE has given is renewed in that file.
+void follow_file_variables(const Variables& variables, Entries& entries) {
+    for (const auto& [name, path] : variables.files) {
+        const auto variable = variables.settings.find(name);
+        if (variable == variables.settings.end()) continue;
+        const auto named = from_environment({*variable}, {});
+        if (!named || named->values.empty()) continue;
+        const auto& [key, value] = named->values.front();
+        const Entry* const entry = entries.find(key);
+        if (entry != nullptr && entry->value == value) entries.follow_file(key, path);
+    }
+}
+
 }  // namespace
 
 Result<ImageConfig> configure_image(Sources sources, const Host& host) {
@@ -153,6 +166,7 @@ Result<ImageConfig> configure_image(Sources sources, const Host& host) {
     TRY_STATUS(read_files(sources, variables, host));
     sources.is_image = true;
     TRY(Collected collected, collect(sources));
+    follow_file_variables(variables, collected.entries);
     Draft draft{.entries = collected.entries, .variables = variables, .host = host};
     TRY(auto directories, apply_rules(draft, sources.file_name));
     UsedPaths paths{std::move(directories), paths_in(draft.entries),

@@ -50,7 +50,7 @@ bool may_come_from_file(std::string_view name) {
            (name.starts_with("KAFKA_CFG_") && !name.contains("_OTTLA_"));
 }
 
-Status read_file_variables(Environment& environment, const Host& host) {
+Status read_file_variables(Environment& environment, const Host& host, Environment& files) {
     constexpr std::string_view kSuffix = "_FILE";
     for (const auto& [name, path] : Environment(environment)) {
         if (!name.ends_with(kSuffix)) continue;
@@ -65,6 +65,7 @@ Status read_file_variables(Environment& environment, const Host& host) {
         }
         content->erase(content->find_last_not_of("\r\n") + 1);
         environment[target] = *std::move(content);
+        files[target] = path;
     }
     return {};
 }
@@ -93,8 +94,8 @@ std::string Variables::instruction(const std::string& name) const {
 
 Result<Variables> read_variables(Environment environment, const Host& host) {
     for (auto& [name, value] : environment) remove_quotes(name, value);
-    TRY_STATUS(read_file_variables(environment, host));
     Variables variables;
+    TRY_STATUS(read_file_variables(environment, host, variables.files));
     for (auto& [name, value] : environment) {
         variables.is_bitnami = variables.is_bitnami || name.starts_with("KAFKA_CFG_") ||
                                name == "ALLOW_PLAINTEXT_LISTENER" ||

@@ -15,6 +15,8 @@ struct Variables {
     /// For common/environment.h.
     Environment settings;
     Environment instructions;
+    /// The paths from NAME_FILE, by NAME.
+    Environment files;
     /// Some variable exists only in Bitnami's image, so its defaults apply.
     bool is_bitnami = false;
 

@@ -105,10 +105,13 @@ Status read_basic_login(const KeyValues& own,
 Status read_registry_tls(const std::string& origin, KeyValues own, RegistryLogin& login) {
     std::erase_if(own, [](const auto& one) { return !one.first.starts_with("ssl."); });
     if (own.empty()) return {};
+    const std::string crls = trimmed_property(own, "ssl.crl.location");
     own.emplace_back("security.protocol", "SSL");
     TRY(const client::ConnectionOptions secured, connection_options(origin, std::move(own)));
     if (!secured.tls->ciphers.empty())
         return refuse_registry("a mirror does not support schema.registry.ssl.cipher.suites");
+    if (!crls.empty())
+        return refuse_registry("a mirror does not support schema.registry.ssl.crl.location");
     login.tls = secured.tls;
     return {};
 }
@@ -147,10 +150,7 @@ Status read_bearer_login(const KeyValues& own,
         TRY_STATUS(read_issuer(own, *sasl.bearer, login));
     } else if (source == "OAUTHBEARER" || (source.empty() && names_issuer)) {
         security::BearerLogin issuer;
-        if (login.tls)
-            issuer.tls_options = {{"ssl.truststore.certificates", login.tls->trusted},
-                                  {"ssl.keystore.certificate.chain", login.tls->certificates},
-                                  {"ssl.keystore.key", login.tls->key}};
+        if (login.tls) issuer.tls_options = client::issuer_tls_options(*login.tls);
         TRY_STATUS(read_issuer(own, std::move(issuer), login));
     } else if (source.empty() || source == "STATIC_TOKEN") {
         login.token = trimmed_property(own, "bearer.auth.token");

@@ -14,6 +14,7 @@
 #include "base/java_text.h"
 #include "base/mirror_settings.h"
 #include "client/mirrors.h"
+#include "config/tls_settings.h"
 #include "remote/store/credential_formats.h"
 #include "security/bearer_login.h"
 #include "security/msk_iam.h"
@@ -90,6 +91,24 @@ Result<client::ConnectionOptions> iam_connection(const std::string& origin,
     return options;
 }
 
+/// Lets the node reload the stores that `profile` was read from.
+Status add_mirror_stores(broker::MirrorStores stores,
+                         const KeyValues& properties,
+                         broker::KeySources& into) {
+    if (!stores.profile) return {};
+    const std::string_view prefix = stores.is_for_registry ? "schema.registry." : "";
+    for (const TextKey key : broker::kStoreSettings) {
+        const std::string property = std::string(prefix).append(key.name);
+        const std::string* const value = find_property(properties, property);
+        if (value == nullptr) continue;
+        TRY_STATUS(stores.settings.set(key.name, *value, Settings::Source::file));
+        const auto provided = into.provided.find(mirror_setting::name(stores.mirror, property));
+        if (provided != into.provided.end()) stores.provided.emplace(key.name, provided->second);
+    }
+    into.mirrors.push_back(std::move(stores));
+    return {};
+}
+
 Status load_mirror_source(const std::string& name, const KeyValues& properties, Configured& into) {
     const std::string origin = mirror_setting::name(name, "*");
     for (const auto& [key, value] : properties) {
@@ -122,6 +141,11 @@ Status load_mirror_source(const std::string& name, const KeyValues& properties, 
         if (!read.registry.error.empty())
             into.warnings.push_back(origin +
                                     ": no schemas can be imported: " + read.registry.error);
+        TRY_STATUS(add_mirror_stores({.mirror = name, .profile = read.connection.tls}, properties,
+                                     into.key_sources));
+        TRY_STATUS(add_mirror_stores(
+            {.mirror = name, .is_for_registry = true, .profile = read.registry.tls}, properties,
+            into.key_sources));
         return set(mirror_setting::kLogin, *login);
     }
     const std::string& why = login.error().detail;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads how a mirror reaches its source from client properties, and from the key files that they name.
-// A broker does so once, at startup, so no request makes it read a file.
+// A broker does so at startup, and later reloads the same files, so no request makes it read a file.
 #pragma once
 
 #include <string>

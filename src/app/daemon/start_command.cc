@@ -223,6 +223,7 @@ int run_node(const Configured& configured,
         auto content = read_text_file(name);
         if (content) parts.key_files.emplace(name, *std::move(content));
     }
+    parts.key_sources = std::make_shared<const broker::KeySources>(configured.key_sources);
     parts.key_renewal = &backend;
     for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
     AwsAuth external_auth(backend);

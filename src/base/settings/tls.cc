@@ -11,16 +11,20 @@ namespace {
 constexpr Setting kTlsRows[] = {
     {"security.providers", string, kUnset, "", kStatic, {}},
     {kSslAllowDnChanges, boolean, "false", "", kStatic,
-     "Whether a dynamic key store update may change the subject of a listener's certificate."},
+     "Whether a dynamic key store update, or a renewed file that nodes log in with, may change the "
+     "subject of a certificate."},
     {kSslAllowSanChanges, boolean, "false", "", kStatic,
      "Whether a dynamic key store update may remove subject alternative names from a listener's "
-     "certificate."},
+     "certificate, and a renewed file the host at which other nodes reach this one."},
     {kSslCipherSuites, list, "", "", kPerBroker,
      "The enabled cipher suites, by their standard (IANA) names; empty uses OpenSSL's secure "
      "defaults."},
     {kSslClientAuth, string, "none", "required|requested|none", kPerBroker,
      "Whether SSL listeners request or require a client certificate. For a SASL_SSL listener it "
      "must be prefixed with listener.name.NAME."},
+    {kSslCrlLocation, string, kUnset, "", kPerBroker,
+     "The files with certificate revocation lists (PEM or DER), separated by commas. CRLs in a PEM "
+     "trust store apply too. Kafka does not have this setting."},
     {kSslEnabledProtocols, list, "TLSv1.2,TLSv1.3", "", kPerBroker,
      "TLSv1.2, TLSv1.3 or both; older versions are not supported."},
     {kSslEndpointIdentificationAlgorithm, string, "https", "", kPerBroker,

@@ -11,6 +11,7 @@ inline constexpr FlagKey kSslAllowDnChanges{"ssl.allow.dn.changes"};
 inline constexpr FlagKey kSslAllowSanChanges{"ssl.allow.san.changes"};
 inline constexpr ListKey kSslCipherSuites{"ssl.cipher.suites"};
 inline constexpr TextKey kSslClientAuth{"ssl.client.auth"};
+inline constexpr TextKey kSslCrlLocation{"ssl.crl.location"};
 inline constexpr ListKey kSslEnabledProtocols{"ssl.enabled.protocols"};
 inline constexpr TextKey kSslEndpointIdentificationAlgorithm{
     "ssl.endpoint.identification.algorithm"};

@@ -13,6 +13,10 @@
 #include "shard/broker_links.h"
 #include "shard/metadata_view.h"
 
+namespace ottla::broker {
+class NodeView;
+}  // namespace ottla::broker
+
 namespace ottla::mirroring {
 
 using controller::MirrorChange;
@@ -28,10 +32,13 @@ std::string entry_name(const PartitionKey& key);
 class Destination {
 public:
     /// `self` serves the calls to this broker.
-    Destination(const broker::Services& services, broker::ConsoleCallServer& self)
-        : services_(services), self_(self), surveys_(services), commits_(services) {}
+    Destination(const broker::Services& services,
+                const broker::NodeView& node,
+                broker::ConsoleCallServer& self)
+        : services_(services), node_(node), self_(self), surveys_(services), commits_(services) {}
 
     [[nodiscard]] const broker::Services& services() const { return services_; }
+    [[nodiscard]] const broker::NodeView& node() const { return node_; }
     [[nodiscard]] Runtime& runtime() const { return services_.ports.runtime; }
     [[nodiscard]] Instant now() const { return runtime().now(); }
     /// Valid until the next suspension.
@@ -62,6 +69,7 @@ private:
                                                         CommitRequest request);
 
     const broker::Services& services_;
+    const broker::NodeView& node_;
     broker::ConsoleCallServer& self_;
     /// Responses come in order, so a slow commit would delay a survey.
     broker::BrokerLinks surveys_;

@@ -51,7 +51,8 @@ class Mirroring final : public broker::Feature,
 public:
     Mirroring(server::Frontend& frontend,
               broker::MirroredOffsets& offsets,
-              broker::SchemaRegistry& registry)
+              broker::SchemaRegistry& registry,
+              const broker::NodeView& node)
         : Feature(frontend.services()),
           services_(frontend.services()),
           offsets_(offsets),
@@ -59,7 +60,7 @@ public:
           background_(runtime()),
           calls_(runtime()),
           limits_(services_),
-          destination_(services_, *this),
+          destination_(services_, node, *this),
           commands_(frontend, destination_, registry, syncers_, background_),
           gauges_{services_.metrics} {}
 
@@ -329,8 +330,9 @@ private:
 MirroringFeature make_mirroring(server::Frontend& frontend,
                                 broker::MirroredOffsets& offsets,
                                 broker::SchemaRegistry& registry,
-                                web::ForwardedCalls& forwarded) {
-    auto feature = std::make_unique<Mirroring>(frontend, offsets, registry);
+                                web::ForwardedCalls& forwarded,
+                                const broker::NodeView& node) {
+    auto feature = std::make_unique<Mirroring>(frontend, offsets, registry, node);
     for (const std::string_view name : {client::kDescribeMirrors, client::kAlterMirrors,
                                         kSurveyCall, kCommitCall, kConfiguredCall, kCommandCall})
         forwarded.add(name, *feature);

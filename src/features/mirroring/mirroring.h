@@ -13,6 +13,7 @@
 
 #include "contracts/mirror_report.h"
 #include "contracts/mirrored_offsets.h"
+#include "contracts/node_view.h"
 #include "contracts/schema_registry.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
@@ -28,6 +29,7 @@ struct MirroringFeature {
 MirroringFeature make_mirroring(server::Frontend& frontend,
                                 broker::MirroredOffsets& offsets,
                                 broker::SchemaRegistry& registry,
-                                web::ForwardedCalls& forwarded);
+                                web::ForwardedCalls& forwarded,
+                                const broker::NodeView& node);
 
 }  // namespace ottla::mirroring

@@ -99,8 +99,10 @@ Result<SourceLeader> SourceMetadata::leader_of(const TopicPartition& partition) 
     return fail(ErrorCode::leader_not_available, "it has no leader at the source");
 }
 
-Source::Source(const broker::Services& services, const Definition& definition)
-    : runtime_(services.ports.runtime) {
+Source::Source(const broker::Services& services,
+               const broker::NodeView& node,
+               const Definition& definition)
+    : runtime_(services.ports.runtime), node_(node) {
     status_ = configure(services, definition);
     if (!status_)
         status_.error().detail += fmt::format(" (on broker {})", services.node.id.value());
@@ -116,6 +118,11 @@ Status Source::configure(const broker::Services& services, const Definition& def
                                 "configuration: put these properties there as ottla.mirror.{}.*, "
                                 "or name the keys with awsProfileName or awsRoleAccessKeyId",
                                 definition.name));
+    if (definition.text(key::kSource).empty()) {
+        configured_as_ = definition.name;
+        if (TlsProfilePtr renewed = node_.mirror_profile(definition.name))
+            login_.connection.tls = std::move(renewed);
+    }
     login_.connection.sasl.external = services.node.external_auth;
     // Shorter timeouts would end a fetch that is still waiting for records.
     login_.connection.setup = {std::max<Duration>(login_.setup_timeout, 10s),
@@ -124,6 +131,11 @@ Status Source::configure(const broker::Services& services, const Definition& def
     login_.connection.cluster_id = definition.text(key::kSourceClusterId);
     client_.emplace(services.ports, std::move(bootstrap), login_.connection);
     return {};
+}
+
+broker::MirrorKeys Source::current_keys() const {
+    if (configured_as_) return node_.mirror_keys(*configured_as_);
+    return {login_.connection.tls, login_.registry.tls};
 }
 
 Task<> Source::close() {

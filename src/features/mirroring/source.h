@@ -14,6 +14,7 @@
 
 #include "client/configs.h"
 #include "client/mirrors.h"
+#include "contracts/node_view.h"
 #include "features/mirroring/definition.h"
 #include "features/mirroring/source_state.h"
 #include "protocol/list_offsets.h"
@@ -45,7 +46,9 @@ struct FollowerEnds {
 class Source {
 public:
     /// Without a usable login or address, every request fails with the reason.
-    Source(const broker::Services& services, const Definition& definition);
+    Source(const broker::Services& services,
+           const broker::NodeView& node,
+           const Definition& definition);
 
     /// Of all topics, or of those named. Each call goes to another broker, because any one may be cut off.
     Task<Result<SourceMetadata>> metadata(std::optional<std::vector<std::string>> topics = {});
@@ -81,6 +84,8 @@ public:
     }
 
     [[nodiscard]] const client::MirrorLogin& login() const { return login_; }
+    /// On shard 0. Those of `login`, or their renewals if it is in the node's configuration.
+    [[nodiscard]] broker::MirrorKeys current_keys() const;
     /// Set from when another cluster has responded until the right one does.
     [[nodiscard]] const std::string& other_cluster() const { return other_cluster_; }
     /// Fails the requests in progress, and later ones.
@@ -100,6 +105,9 @@ private:
                                 SourceGroups& into);
 
     Runtime& runtime_;
+    const broker::NodeView& node_;
+    /// The mirror's name if its login is in the node's configuration.
+    std::optional<std::string> configured_as_;
     Status status_;
     client::MirrorLogin login_;
     std::optional<client::Client> client_;

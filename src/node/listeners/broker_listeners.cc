@@ -6,10 +6,8 @@
 #include <algorithm>
 
 #include "base/settings/network.h"
-#include "config/tls_settings.h"
 #include "node/lifecycle/run_on.h"
 #include "node/listeners/protection.h"
-#include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
 
@@ -18,7 +16,6 @@ namespace {
 using broker::ListenerConfig;
 
 constexpr Duration kListenerRetryInterval = std::chrono::seconds(10);
-constexpr uint64_t kMaxKeyStoreBytes = 4ULL * 1024 * 1024;
 
 const ListenerConfig* named(const std::vector<ListenerConfig>& all, std::string_view name) {
     const auto found = std::ranges::find(all, name, &ListenerConfig::name);
@@ -152,13 +149,8 @@ Task<Result<broker::ListenerProtectionPtr>> BrokerListeners::read_protection_of(
     CO_TRY_STATUS(check_protection(settings, {&listener, 1}));
     CO_TRY(broker::ListenerProtection protection, broker::protection_of(settings, listener.name));
     if (protection.has_tls()) {
-        broker::KeyFiles files;
-        for (const std::string& path : broker::key_files(settings)) {
-            const auto content = co_await storage::read_file(ports_.files, path, kMaxKeyStoreBytes);
-            if (content) files[path] = as_text(content->span());
-        }
         CO_TRY(protection.tls,
-               broker::serving_profile(settings, listener.name, protection.protocol, files));
+               co_await certificates_.read_profile(settings, listener.name, protection.protocol));
     }
     CO_TRY_STATUS(check_authentication(listener.name, protection, config_.external_auth, log_));
     co_return std::make_shared<const broker::ListenerProtection>(std::move(protection));

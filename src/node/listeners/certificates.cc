@@ -2,264 +2,329 @@
 #include "node/listeners/certificates.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include "base/listener_settings.h"
+#include <algorithm>
+
+#include "base/base64.h"
+#include "base/printable.h"
 #include "base/settings/network.h"
-#include "base/settings/tls.h"
+#include "client/mirrors.h"
+#include "config/tls_settings.h"
+#include "features/observability/exposition.h"
+#include "metadata/mirrors.h"
+#include "node/listeners/store_health.h"
 #include "ottla/log.h"
-#include "ottla/metrics.h"
-#include "security/key_store.h"
-#include "shard/metadata_view.h"
-#include "storage/segment/atomic_file.h"
+#include "ottla/workers.h"
 
 namespace ottla::node {
 
 namespace {
 
-using namespace std::chrono_literals;
+constexpr Duration kReloadInterval = std::chrono::seconds(2);
+constexpr Duration kWarningInterval = std::chrono::hours(24);
+/// Files are written one after the other, so a single failure means nothing.
+constexpr int64_t kFailuresBeforeReport = 2;
 
-constexpr Duration kBetweenLooks = 10s;
-constexpr int64_t kDayMs = 24LL * 3600 * 1000;
-constexpr int64_t kWarnedDays = 30;
-constexpr uint64_t kMostBytes = 4ULL * 1024 * 1024;
+std::string metric_labels(const TlsUse& use) {
+    if (use.kind == TlsUse::Kind::listener) return admin::label("listener", use.name);
+    return admin::label("mirror", use.name) + "," +
+           admin::label("peer", use.kind == TlsUse::Kind::mirror ? "source" : "registry");
+}
 
-constexpr TextKey kStores[] = {setting::kSslKeystoreLocation, setting::kSslTruststoreLocation};
-constexpr TextKey kStoreSettings[] = {setting::kSslKeyPassword,
-                                      setting::kSslKeystoreCertificateChain,
-                                      setting::kSslKeystoreKey,
-                                      setting::kSslKeystorePassword,
-                                      setting::kSslTruststoreCertificates,
-                                      setting::kSslTruststorePassword};
+/// Empty unless the mirror has its own address and login.
+std::string stored_login_of(const metadata::MetadataImage& image, const std::string& mirror) {
+    const metadata::MirrorEntry entry(image, mirror);
+    std::string encoded;
+    if (metadata::text_in(entry.definition(), metadata::mirror_key::kSource).empty())
+        return encoded;
+    for (const auto& [number, piece] : entry.login()) encoded += piece;
+    return encoded;
+}
 
 }  // namespace
 
-Certificates::Certificates(const broker::Services& services, KeyRenewal* renewal)
-    : runtime_(services.ports.runtime),
-      files_(services.ports.files),
-      log_(services.log),
-      metrics_(services.metrics),
-      facts_(services.node),
+Certificates::Certificates(const broker::Services& services,
+                           KeyRenewal* renewal,
+                           broker::KeySources sources,
+                           bool has_peers)
+    : services_(services),
       renewal_(renewal),
+      sources_(std::move(sources)),
+      has_peers_(has_peers),
+      settings_(services.node.settings),
       wake_(services.ports.runtime),
-      inside_(services.ports.runtime) {
-    for (const auto& [listener, protection] : facts_.protections) {
-        add({.listener = listener,
-             .serves = true,
-             .known = protection->tls,
-             .protocol = protection->protocol});
+      background_(services.ports.runtime) {
+    FileSystem& files = services.ports.files;
+    readers_.emplace_back(files, sources_.provided);
+    for (TlsUse& use : listener_uses(services.node, has_peers))
+        add(std::move(use), &readers_.front());
+    for (const broker::MirrorStores& one : sources_.mirrors) {
+        if (!services.node.is_broker) break;
+        add(mirror_use(one.mirror, one.is_for_registry, one.profile),
+            &readers_.emplace_back(files, one.provided), &one.settings);
     }
-    const broker::PeerListeners peers = broker::peer_listeners(facts_.settings);
-    add({.listener = peers.broker, .serves = false, .known = facts_.to_brokers.tls});
-    add({.listener = peers.controller, .serves = false, .known = facts_.to_controllers.tls});
     services.metadata.watch_settings(*this);
+}
+
+void Certificates::add(TlsUse use, StoreReader* reader, const Settings* own_settings) {
+    StoreStatePtr state = first_state(use);
+    publish(use, state.get(), false);
+    watched_.push_back(
+        std::make_shared<Watched>(std::move(use), std::move(state), own_settings, reader));
+}
+
+template <class Predicate>
+void Certificates::remove_if(Predicate is_gone) {
+    std::erase_if(watched_, [&](const WatchedPtr& one) {
+        if (!is_gone(one->use)) return false;
+        publish(one->use, nullptr, false);
+        return true;
+    });
+}
+
+Task<Result<TlsProfilePtr>> Certificates::read_profile(Settings settings,
+                                                       std::string listener,
+                                                       metadata::SecurityProtocol protocol) const {
+    const StoreInput input = co_await readers_.front().read(std::move(settings), listener);
+    auto parse = [&] {
+        return broker::serving_profile(input.settings, listener, protocol, input.key_files());
+    };
+    co_return co_await run_on_worker(services_.ports.runtime, parse);
 }
 
 void Certificates::listener_added(const std::string& listener,
                                   const broker::ListenerProtection& protection) {
     if (!protection.tls) return;
-    add({.listener = listener,
-         .serves = true,
-         .known = protection.tls,
-         .protocol = protection.protocol});
-    if (!std::exchange(is_watching_, true)) runtime_.spawn(watch());
+    add({.name = listener, .serving = protection.tls}, &readers_.front());
+    if (!std::exchange(is_watching_, true)) background_.spawn(watch());
 }
 
 void Certificates::listener_removed(const std::string& listener) {
-    for (Place& place : places_) {
-        if (!place.serves || place.listener != listener || place.is_removed) continue;
-        place.is_removed = true;
-        place.valid_until.reset();
-        place.shown->set(INT64_MAX);  // A metric cannot be withdrawn, and this raises no alert.
-    }
+    remove_if([&](const TlsUse& use) { return use.listener() == listener && !use.connecting; });
 }
 
-void Certificates::add(Place place) {
-    if (!place.known) return;
-    // A listener that was removed and added again keeps its metric.
-    for (const Place& earlier : places_) {
-        if (place.serves && earlier.serves && earlier.listener == place.listener)
-            place.shown = earlier.shown;
+TlsProfilePtr Certificates::mirror_profile(std::string_view mirror) const {
+    for (const broker::MirrorStores& one : sources_.mirrors) {
+        if (one.mirror == mirror && !one.is_for_registry) return one.profile;
     }
-    if (place.serves && place.shown == nullptr) {
-        place.shown = &metrics_.gauge("ottla_certificate_expiry_timestamp_seconds",
-                                      "Expiry time of the TLS certificate of a listener, in Unix "
-                                      "seconds.",
-                                      fmt::format("listener=\"{}\"", place.listener));
-    }
-    keep(place, place.known);
-    places_.push_back(std::move(place));
+    return nullptr;
 }
 
-std::vector<health::Certificate> Certificates::expiries() const {
-    const int64_t now = runtime_.wall_time().value();
-    std::map<std::string, int64_t> by_listener;
-    for (const Place& place : places_) {
-        if (place.shown != nullptr && place.shown->value() != 0)
-            by_listener[place.listener] = place.shown->value();
+broker::MirrorKeys Certificates::mirror_keys(std::string_view mirror) const {
+    broker::MirrorKeys keys;
+    for (const WatchedPtr& one : watched_) {
+        if (one->own_settings == nullptr || one->use.name != mirror) continue;
+        (one->use.kind == TlsUse::Kind::mirror ? keys.source : keys.registry) =
+            std::make_shared<const TlsProfile>(
+                with_stores(*one->use.connecting, one->state->in_use));
     }
-    std::vector<health::Certificate> all;
-    for (const auto& [listener, expiry] : by_listener)
-        all.push_back({"listener " + listener, (expiry * 1000 - now) / 1000});
-    return all;
-}
-
-void Certificates::keep(Place& place, TlsProfilePtr profile) {
-    place.valid_until = security::valid_until(profile->certificates);
-    place.current = std::move(profile);
-    if (place.shown != nullptr && place.valid_until)
-        place.shown->set(place.valid_until->value() / 1000);
+    return keys;
 }
 
 Task<> Certificates::start(Settings settings) {
     settings_ = std::move(settings);
-    if (places_.empty()) co_return;
+    if (watched_.empty()) co_return;
     is_watching_ = true;
-    co_await look_everywhere();
-    runtime_.spawn(watch());
+    co_await reload_all();
+    for (const WatchedPtr& one : watched_) {
+        const security::NodeLogin& login = one->use.login;
+        const auto& own = one->state->summary.own;
+        if (!one->use.warns_of_login || !login.super_users || !own ||
+            login.is_super_user(own->subject))
+            continue;
+        services_.log.write(
+            LogLevel::warning,
+            fmt::format("{}: this node logs in with the certificate of {}, which is not in "
+                        "super.users; other nodes deny it unless an ACL allows it ClusterAction",
+                        one->use.owner(), in_quotes(own->subject)));
+    }
+    background_.spawn(watch());
 }
+
+void Certificates::on_joined() {
+    has_joined_ = true;
+    for (const WatchedPtr& one : watched_)
+        one->use.login.first_certificates = one->state->in_use.own.certificates;
+}
+
+Task<> Certificates::stop() { return background_.close(); }
 
 void Certificates::settings_changed(const Settings& settings) {
     settings_ = settings;
-    settings_are_new_ = true;
+    has_new_settings_ = true;
     wake_.notify_all();
 }
 
 Task<Status> Certificates::check_settings(Settings proposed) {
     const auto listeners = broker::parse_listeners(proposed.text(setting::kListeners));
-    for (const Place& place : places_) {
+    const std::vector<WatchedPtr> all = watched_;
+    for (const WatchedPtr& one : all) {
+        const TlsUse use = one->use;
+        if (use.kind != TlsUse::Kind::listener) continue;
         const bool stays =
-            !place.serves || !listeners ||
-            std::ranges::count(*listeners, place.listener, &broker::ListenerConfig::name) > 0;
-        if (place.is_removed || !stays) continue;
-        const Stores stores = co_await read_stores(place, proposed);
-        CO_TRY(const TlsProfilePtr next, make_profile(place, proposed, stores.files));
-        if (*next == *place.current) continue;
-        const Status fits = check_change(place, *next);
-        if (fits) continue;
-        co_return fail(fits.error().code,
-                       fmt::format("listener {}: {}", place.listener, fits.error().detail));
+            use.connecting || !listeners ||
+            std::ranges::count(*listeners, use.name, &broker::ListenerConfig::name) > 0;
+        const StoreChange change = store_change(use, settings_, proposed);
+        if (!stays || !(change.of_key || change.of_trust || change.of_crls)) continue;
+        const StoreInput input = co_await one->reader->read(proposed, use.name);
+        auto check = [&, state = one->state, now = services_.ports.runtime.wall_time()] {
+            return check_store_change(use, *state, input, change, renewal_, now);
+        };
+        CO_TRY_STATUS(co_await run_on_worker(services_.ports.runtime, check));
     }
     co_return Status();
 }
 
-/// Clients and other nodes that could connect before must still be able to.
-Status Certificates::check_change(const Place& place, const TlsProfile& next) const {
-    const auto refuse = [](std::string why) {
-        return fail(ErrorCode::invalid_config, std::move(why));
-    };
-    const TlsProfile& old = *place.current;
-    if (renewal_ != nullptr) TRY_STATUS(renewal_->check_keys(next));
-    if (old.key.empty() != next.key.empty() || old.trusted.empty() != next.trusted.empty()) {
-        return refuse("a key store or trust store cannot be added or removed at run time");
-    }
-    if (next.key.empty()) return {};
-    if (!settings_.flag(setting::kSslAllowDnChanges) &&
-        !security::have_same_subject(old.certificates, next.certificates)) {
-        return refuse("the new certificate has a different subject (see ssl.allow.dn.changes)");
-    }
-    if (!settings_.flag(setting::kSslAllowSanChanges) &&
-        !std::ranges::includes(security::alternative_names(next.certificates),
-                               security::alternative_names(old.certificates))) {
-        return refuse(
-            "the new certificate lacks subject alternative names of the old one (see "
-            "ssl.allow.san.changes)");
-    }
-    if (place.listener != broker::peer_listeners(settings_).broker) return {};
-    // Brokers are changed one at a time, so old and new stores meet each other.
-    const WallTime now = runtime_.wall_time();
-    Status trusted = security::check_trusted(next.certificates, old.trusted, now);
-    if (trusted && next.trusted != old.trusted) {
-        trusted = security::check_trusted(old.certificates, next.trusted, now);
-    }
-    if (trusted) return {};
-    return refuse("brokers with the old and the new stores would not trust each other: " +
-                  trusted.error().detail);
-}
-
-Task<> Certificates::stop() {
-    stopping_ = true;
-    wake_.notify_all();
-    co_await inside_.close();
-}
-
 Task<> Certificates::watch() {
-    const Gate::Pass pass = inside_.enter();
-    while (pass && !stopping_) {
-        warn_of_ends();
-        auto over = runtime_.sleep_for(kBetweenLooks);
-        auto woken = wake_.wait();
-        if (!settings_are_new_) (void)co_await when_any(over, woken);
-        if (!stopping_) co_await look_everywhere();
+    Runtime& runtime = services_.ports.runtime;
+    while (!background_.is_stopped()) {
+        log_conditions();
+        if (!has_new_settings_)
+            (void)co_await background_.wait(wake_, runtime.now() + kReloadInterval);
+        if (!background_.is_stopped()) co_await reload_all();
     }
 }
 
-Task<> Certificates::look_everywhere() {
-    settings_are_new_ = false;
+Task<> Certificates::reload_all() {
+    has_new_settings_ = false;
     if (renewal_ == nullptr) co_return;
-    for (Place& place : places_) co_await look(place);
+    for (StoreReader& reader : readers_) co_await reader.refresh();
+    const std::vector<WatchedPtr> all = watched_;
+    for (const WatchedPtr& one : all) {
+        if (one->reader != nullptr) co_await reload(one);
+    }
 }
 
-Task<Certificates::Stores> Certificates::read_stores(const Place& place, Settings settings) {
-    Stores stores;
-    for (const TextKey key : kStoreSettings) {
-        stores.basis += listener_text(settings, place.listener, key).value_or("") + '\0';
-    }
-    for (const TextKey key : kStores) {
-        const std::string path = listener_text(settings, place.listener, key).value_or("");
-        stores.basis += path + '\0';
-        if (path.empty()) continue;
-        const Result<Buffer> content = co_await storage::read_file(files_, path, kMostBytes);
-        if (!content) continue;
-        stores.files[path] = as_text(content->span());
-        stores.basis += stores.files[path];
-    }
-    co_return stores;
+bool Certificates::is_alone() const {
+    const metadata::MetadataImage& image = services_.metadata.image();
+    const auto has_other = [this](const auto& nodes) {
+        for (const auto& [id, node] : nodes) {
+            if (id != services_.node.id) return true;
+        }
+        return false;
+    };
+    return !has_peers_ && !has_other(image.brokers) && !has_other(image.controllers);
 }
 
-Task<> Certificates::look(Place& place) {
-    if (place.is_removed) co_return;
-    const Settings settings = settings_;  // They may change while files are read.
-    Stores stores = co_await read_stores(place, settings);
-    if (place.is_removed || stores.basis == place.basis) co_return;
-    place.basis = std::move(stores.basis);
-    const auto profile = make_profile(place, settings, stores.files);
-    if (profile && **profile == *place.current) co_return;
-    const Status renewed =
-        profile ? renewal_->renew_keys(place.known, **profile) : std::unexpected(profile.error());
-    if (!renewed) {
-        log_.write(LogLevel::warning, fmt::format("failed to reload the TLS certificate of "
-                                                  "listener {1}, still using the previous one: {0}",
-                                                  renewed.error().detail, place.listener));
-        co_return;
-    }
-    keep(place, *profile);
-    log_.write(LogLevel::info,
-               fmt::format("listener {}: reloaded the TLS key store and trust store for {} "
-                           "connections",
-                           place.listener, place.serves ? "incoming" : "outgoing"));
+Task<> Certificates::reload(WatchedPtr watched) {
+    Runtime& runtime = services_.ports.runtime;
+    const Settings& settings = watched->own_settings ? *watched->own_settings : settings_;
+    const StoreInput input =
+        co_await watched->reader->read(settings, std::string(watched->use.listener()));
+    const StoreStatePtr before = watched->state;
+    TlsUse use = watched->use;
+    use.login.is_alone = is_alone();
+    auto next = [&, may_refuse = has_joined_, now = runtime.wall_time()] {
+        return reload_stores(use, before, input, may_refuse, *renewal_, now);
+    };
+    const StoreStatePtr state = co_await run_on_worker(runtime, next);
+    watched->state = state;
+    const bool has_failed = !state->errors.empty() || !state->rejections.empty();
+    watched->failed_reloads = has_failed ? watched->failed_reloads + 1 : 0;
+    if (state == before || state->reloaded.empty()) co_return;
+    services_.log.write(LogLevel::info, fmt::format("{}: reloaded the TLS {}", watched->use.owner(),
+                                                    fmt::join(state->reloaded, " and ")));
 }
 
-Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
-                                                 const Settings& settings,
-                                                 const broker::KeyFiles& files) const {
-    if (!place.serves) return broker::connecting_profile(settings, place.listener, files);
-    return broker::serving_profile(settings, place.listener, place.protocol, files);
+/// Only the command can renew these, but they expire like any other.
+void Certificates::follow_stored_logins() {
+    if (!services_.node.is_broker) return;
+    const metadata::MetadataImage& image = services_.metadata.image();
+    std::map<std::string, std::string> logins;
+    for (const std::string& name : metadata::MirrorEntry::all_names(image))
+        logins[name] = stored_login_of(image, name);
+    if (logins == stored_logins_) return;
+    stored_logins_ = std::move(logins);
+    remove_if([](const TlsUse& use) { return use.is_stored; });
+    for (const auto& [name, encoded] : stored_logins_) {
+        const auto login = client::MirrorLogin::decode(from_base64(encoded).value_or(""));
+        if (!login) continue;
+        for (const bool is_for_registry : {false, true}) {
+            TlsUse use = mirror_use(name, is_for_registry,
+                                    is_for_registry ? login->registry.tls : login->connection.tls);
+            use.is_stored = true;
+            if (use.connecting) add(std::move(use), nullptr);
+        }
+    }
 }
 
-void Certificates::warn_of_ends() {
-    const Instant now = runtime_.now();
-    if (now < next_warning_) return;
-    next_warning_ = now + 24h;
-    for (const Place& place : places_) {
-        if (!place.valid_until || !place.serves) continue;
-        const int64_t left = place.valid_until->value() - runtime_.wall_time().value();
-        if (left > kWarnedDays * kDayMs) continue;
-        log_.write(LogLevel::warning,
-                   left <= 0
-                       ? fmt::format("listener {}: the TLS certificate has expired", place.listener)
-                       : fmt::format("listener {}: the TLS certificate expires in {} days",
-                                     place.listener, left / kDayMs));
+std::vector<health::Condition> Certificates::conditions() {
+    follow_stored_logins();
+    const WallTime now = services_.ports.runtime.wall_time();
+    std::vector<health::Condition> found;
+    const auto add_new = [&found](std::vector<health::Condition> conditions) {
+        for (health::Condition& one : conditions) {
+            if (std::ranges::count(found, one.text, &health::Condition::text) == 0)
+                found.push_back(std::move(one));
+        }
+    };
+    for (const WatchedPtr& one : watched_) {
+        const bool has_failed = one->failed_reloads >= kFailuresBeforeReport;
+        add_new(store_conditions(one->use, *one->state, sources_.requires_crl, now));
+        if (has_failed) add_new(reload_conditions(one->use, *one->state));
+        publish(one->use, one->state.get(), has_failed);
     }
+    for (const StoreReader& reader : readers_) {
+        for (const auto& [name, why] : reader.failures()) {
+            add_new({health::certificate_condition(
+                health::Verdict::good,
+                fmt::format("{} keeps its last value, because its file cannot be used: {}", name,
+                            why),
+                "let the node read the file, or it misses the next renewal")});
+        }
+    }
+    return found;
+}
+
+bool Certificates::can_serve(std::string_view listener) const {
+    return std::ranges::all_of(watched_, [&](const WatchedPtr& one) {
+        return !one->use.serving || one->use.name != listener ||
+               node::can_serve(one->use, *one->state, services_.ports.runtime.wall_time());
+    });
+}
+
+void Certificates::log_conditions() {
+    const Instant now = services_.ports.runtime.now();
+    std::map<std::string, Instant> present;
+    for (const health::Condition& condition : conditions()) {
+        const std::string key = condition.text.substr(0, condition.text.find(" expires in "));
+        const auto known = next_warnings_.find(key);
+        const bool is_due = known == next_warnings_.end() || now >= known->second;
+        present[key] = is_due ? now + kWarningInterval : known->second;
+        if (is_due) services_.log.write(LogLevel::warning, condition.text);
+    }
+    next_warnings_ = std::move(present);
+}
+
+void Certificates::set_gauge(std::string_view name,
+                             std::string_view help,
+                             const TlsUse& use,
+                             int64_t value) {
+    const std::string labels = metric_labels(use);
+    Gauge*& gauge = gauges_[std::string(name) + labels];
+    if (gauge == nullptr) gauge = &services_.metrics.gauge(name, help, labels);
+    gauge->set(value);
+}
+
+/// A metric cannot be withdrawn, so without a `state` it gets a value that raises no alert.
+void Certificates::publish(const TlsUse& use, const StoreState* state, bool has_failed) {
+    set_gauge("ottla_certificate_reload_failed",
+              "1 while a changed key store, trust store or CRL file is not in use.", use,
+              has_failed ? 1 : 0);
+    if (!use.shows_certificate() || use.first_profile().key.empty()) return;
+    const security::NamedValidity* const own = state != nullptr ? state->shortest_lived() : nullptr;
+    set_gauge("ottla_certificate_expiry_timestamp_seconds",
+              "Expiry time of the TLS certificate of a listener or a mirror, in Unix seconds.", use,
+              own != nullptr ? own->validity.until.value() / 1000 : INT64_MAX);
+    set_gauge("ottla_certificate_lifetime_seconds", "Length of that certificate's validity period.",
+              use, own != nullptr ? own->validity.lifetime_seconds() : 0);
+    const bool is_invalid =
+        own != nullptr && (state->summary.is_revoked ||
+                           !node::can_serve(use, *state, services_.ports.runtime.wall_time()));
+    set_gauge("ottla_certificate_invalid",
+              "1 while that certificate is expired, revoked or not valid yet.", use,
+              is_invalid ? 1 : 0);
 }
 
 }  // namespace ottla::node

@@ -59,6 +59,7 @@ LASTING = {
     "OttlaBalancerBlocked": moves('ottla_balancer_blocked{goal="repair"}', 1, *[0] * 16) | {
         ("b", "ottla_cluster_under_replicated_partitions"): course(1, after=1)},
     "OttlaCertificateEnds": restarts("ottla_certificate_expiry_timestamp_seconds", 86400, fixed=1e9),
+    "OttlaCertificateInvalid": restarts('ottla_certificate_invalid{listener="A"}', 1),
     "OttlaQueueLate": moves('ottla_share_late_seconds{group="g",topic="t"}', 30, idle=None),
     "OttlaGroupFallsBehind": {
         ("a", 'ottla_group_lag_seconds{group="g",topic="t"}'): [*range(0, 60 * EVENT, 60), None],

@@ -16,6 +16,7 @@ import unittest
 
 import tiered
 from coordinator_failure_test import write_malformed
+from dated_certificate import dated_certificate
 from disk_full_test import small_disk
 from fake_clock import FakeClock, remove_shared_memory
 from harness import Broker, cli, free_port, run
@@ -443,21 +444,32 @@ class Runbooks(unittest.TestCase):
     def test_a_certificate_expires(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-        def issue(days):
-            made = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                       "-keyout", "-", "-subj", "/CN=localhost", "-days", str(days))
-            (directory / "new").write_bytes(made.stdout)
+        def install(content):
+            (directory / "new").write_bytes(content)
             (directory / "new").rename(directory / "store.pem")
 
-        issue(5)
+        def renew(first_day, last_day):
+            before = total(node, "ottla_certificate_expiry")
+            install(dated_certificate("localhost", first_day, last_day))
+            wait_until(lambda: total(node, "ottla_certificate_expiry") != before)
+            recording.record(2)
+
+        install(dated_certificate("localhost", -85, 5))
         node = self.node(f"ottla.https.listener=127.0.0.1:{free_port()}", "ssl.keystore.type=PEM",
                          f"ssl.keystore.location={directory}/store.pem")
         recording = self.watch(node)
         recording.expect("OttlaCertificateEnds")
-        issue(90)
-        wait_until(lambda: total(node, "ottla_certificate_expiry") > time.time() + 30 * 86400)
-        recording.record()
-        recording.expect_quiet("OttlaCertificateEnds")
+        for quiet in ((0, 3), (-350, 15)):
+            renew(*quiet)
+            recording.expect_quiet("OttlaCertificateEnds", "OttlaCertificateInvalid", "OttlaCertificateNotReloaded")
+        renew(-3, -1)
+        recording.expect("OttlaCertificateInvalid")
+        install(b"no key store")
+        wait_until(lambda: total(node, "ottla_certificate_reload_failed") == 1)
+        recording.record(2)
+        recording.expect("OttlaCertificateNotReloaded")
+        renew(0, 90)
+        recording.expect_quiet("OttlaCertificateEnds", "OttlaCertificateInvalid", "OttlaCertificateNotReloaded")
         self.assertEqual([line for line in node.lines if "no effect" in line], [])
 
     def test_the_process_gets_no_cpu(self):

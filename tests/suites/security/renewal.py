@@ -12,6 +12,7 @@ import either
 import harness
 import suite
 import world
+from dated_certificate import dated_certificate
 from doors import CONFIGS
 from either import Client
 from world import Certificates, Door
@@ -136,6 +137,10 @@ def run_files(checks, ours):
         with checks.check("a trust store may hold a peer's own certificate instead of its authority"):
             Client(node.port + 1, None, ours["ca.pem"], ours["renewed.pem"]).must("ApiVersions", 0)
         with checks.check("the end of a certificate is a metric, and a warning when it is near"):
+            aged = dated_certificate("node", -100, 10, authority=(ours["ca.crt"], ours["ca.key"]))
+            assert not any("expires in" in line for line in node.lines), "a warning of a fresh certificate"
+            pathlib.Path(ours["aged.pem"]).write_bytes(aged)
+            install("aged.pem")
             suite.until(lambda: any("expires in 9 days" in line for line in node.lines), "a warning")
             assert is_expiry_shown()
         with checks.check("a changed file counts for new connections, and no connection is lost"):

@@ -74,8 +74,9 @@ TEST(ClusterChecks, ANodesFaultFailsACheckAndItsWarningDoesNot) {
         EXPECT_EQ(assess(state).conditions.size(), 1U);
         return assess(state).verdict();
     };
-    EXPECT_EQ(verdict({.certificates = {{"a", 1}}}), Verdict::good);
-    EXPECT_EQ(verdict({.certificates = {{"a", -1}}}), Verdict::weak);
+    EXPECT_EQ(verdict({.certificates = {*judge_certificate({"a", 1, 60})}}), Verdict::good);
+    EXPECT_EQ(verdict({.certificates = {*judge_certificate({"a", -1, 60})}}), Verdict::weak);
+    EXPECT_EQ(verdict({.serves_no_client = true}), Verdict::broken);
     EXPECT_EQ(verdict({.phase = Phase::stopping}), Verdict::weak);
     EXPECT_EQ(verdict({.listeners_without_keys = {"a"}}), Verdict::weak);
     EXPECT_EQ(verdict({.listener_failure = "the port is taken"}), Verdict::weak);

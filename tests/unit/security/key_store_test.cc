@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "security/certificate_checks.h"
 #include "tests/unit/security/stores.h"
 
 namespace ottla::security {
@@ -37,8 +38,8 @@ TEST(KeyStore, WhatIsTrustedIsReadWithItsPassword) {
 
 TEST(KeyStore, ACertificateSaysWhenItRunsOut) {
     constexpr int64_t kYear2126 = 4'951'143'221'000;
-    EXPECT_EQ(valid_until(*read_trusted(test::kTrustedJks, "")), WallTime{kYear2126});
-    EXPECT_EQ(valid_until("no certificate"), std::nullopt);
+    EXPECT_EQ(validity_of(*read_trusted(test::kTrustedJks, ""))->until, WallTime{kYear2126});
+    EXPECT_FALSE(validity_of("no certificate"));
 }
 
 TEST(KeyStore, WrongPasswordsAndDamageAreRefused) {

@@ -16,6 +16,12 @@ public:
     [[nodiscard]] Task<broker::TrashListing> trash(Uuid /*held*/) const override {
         co_return broker::TrashListing();
     }
+    [[nodiscard]] TlsProfilePtr mirror_profile(std::string_view /*mirror*/) const override {
+        return nullptr;
+    }
+    [[nodiscard]] broker::MirrorKeys mirror_keys(std::string_view /*mirror*/) const override {
+        return {};
+    }
 };
 
 inline Features add_features_without_node(broker::Shard& shard) {

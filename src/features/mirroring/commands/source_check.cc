@@ -48,10 +48,9 @@ SourceCheck::SourceCheck(Destination& destination,
       command_(command),
       mirror_(mirror),
       report_(report),
-      source_(destination.services(), mirror_),
+      source_(destination.services(), destination.node(), mirror_),
       topics_(destination, source_, mirror_, registry),
-      schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_.login()) {
-}
+      schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_) {}
 
 Task<> SourceCheck::close() {
     schemas_.stop();

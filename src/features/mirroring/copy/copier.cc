@@ -52,7 +52,7 @@ Copier::Copier(Destination& destination, Definition mirror, FetchLimits& limits)
       services_(destination.services()),
       mirror_(std::move(mirror)),
       limits_(limits),
-      source_(services_, mirror_),
+      source_(services_, destination.node(), mirror_),
       needs_review_(destination.runtime()),
       needs_metadata_(destination.runtime()),
       needs_store_(destination.runtime()),

@@ -61,10 +61,10 @@ bool is_unavailable(const Error& error) {
 SchemaImport::SchemaImport(const broker::Services& services,
                            broker::SchemaRegistry& registry,
                            const std::string& url,
-                           const client::MirrorLogin& login)
+                           const Source& source)
     : services_(services),
       registry_(registry),
-      source_(services, url, login),
+      source_(services, url, source),
       lock_(services.ports.runtime, 1) {}
 
 Task<Result<std::string>> SchemaImport::call_local(std::string method,

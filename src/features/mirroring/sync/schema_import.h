@@ -26,7 +26,7 @@ public:
     SchemaImport(const broker::Services& services,
                  broker::SchemaRegistry& registry,
                  const std::string& url,
-                 const client::MirrorLogin& login);
+                 const Source& source);
 
     /// Whether both registries can be used. Changes nothing.
     Task<Status> check();

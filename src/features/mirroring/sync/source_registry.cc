@@ -38,10 +38,11 @@ bool has_status(const Error& error, int status) {
 
 SourceRegistry::SourceRegistry(const broker::Services& services,
                                const std::string& urls,
-                               const client::MirrorLogin& login)
+                               const Source& source)
     : services_(services),
       urls_(split_list(urls)),
-      login_(login),
+      source_(source),
+      login_(source.login()),
       stopped_(services.ports.runtime) {
     for (std::string& one : urls_) one.erase(one.find_last_not_of('/') + 1);
     if (urls_.empty()) urls_.emplace_back();
@@ -60,7 +61,8 @@ WebRequest SourceRegistry::request_for(const std::string& target) const {
         request.form = {"Bearer " + token, {}};
     for (const auto& [name, value] : own.headers)
         request.headers.push_back(fmt::format("{}: {}", name, value));
-    if (const TlsProfilePtr& tls = own.tls ? own.tls : login_.connection.tls) {
+    const broker::MirrorKeys keys = source_.current_keys();
+    if (const TlsProfilePtr& tls = keys.registry ? keys.registry : keys.source) {
         request.trusted = tls->trusted;
         request.client_certificates = tls->certificates;
         request.client_key = tls->key;
@@ -82,6 +84,10 @@ Task<Status> SourceRegistry::renew_token() {
     client::IssuerRequest request{
         oauth.url, oauth.tls_options,
         WebForm{security::token_authorization(oauth), security::token_form(oauth)}, &stopped_};
+    // An issuer that was given the registry's stores gets their renewals too.
+    if (const TlsProfilePtr& first = login_.registry.tls;
+        first && oauth.tls_options == client::issuer_tls_options(*first))
+        request.tls_options = client::issuer_tls_options(*source_.current_keys().registry);
     const Result<std::string> body =
         co_await client::call_issuer(services_.ports, services_.node.external_auth,
                                      std::move(request), requested_at_ + login_.registry.timeout);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/web_request.h"
-#include "client/mirrors.h"
+#include "features/mirroring/source.h"
 #include "shard/services.h"
 
 namespace ottla::mirroring {
@@ -18,9 +18,7 @@ bool has_status(const Error& error, int status);
 class SourceRegistry {
 public:
     /// `urls` are separated by commas.
-    SourceRegistry(const broker::Services& services,
-                   const std::string& urls,
-                   const client::MirrorLogin& login);
+    SourceRegistry(const broker::Services& services, const std::string& urls, const Source& source);
 
     /// The body of a response with status 200.
     Task<Result<std::string>> get(std::string target);
@@ -38,6 +36,7 @@ private:
     const broker::Services& services_;
     /// The first is in use.
     std::vector<std::string> urls_;
+    const Source& source_;
     const client::MirrorLogin& login_;
     /// From the issuer.
     std::string token_;

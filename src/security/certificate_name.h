@@ -11,8 +11,8 @@
 
 #include <string>
 
-namespace ottla::io {
+namespace ottla::security {
 
 std::string certificate_name(const X509_NAME& name);
 
-}  // namespace ottla::io
+}  // namespace ottla::security

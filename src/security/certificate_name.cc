@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "io/certificate_name.h"
+#include "security/certificate_name.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-namespace ottla::io {
+namespace ottla::security {
 
 namespace {
 
@@ -92,4 +92,4 @@ std::string certificate_name(const X509_NAME& name) {
     return text;
 }
 
-}  // namespace ottla::io
+}  // namespace ottla::security

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names made by OpenSSL; beside them what Java 17 says of the same bytes.
-#include "io/certificate_name.h"
+#include "security/certificate_name.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "base/base64.h"
 #include "security/crypto.h"
 
-namespace ottla::io::test {
+namespace ottla::security {
 namespace {
 
 std::string name_of(std::string_view encoded) {
@@ -38,4 +38,4 @@ TEST(CertificateName, OuterBlanksAreEscapedAndSetsKeepTheirOrder) {
 TEST(CertificateName, ANameWithoutPartsIsEmpty) { EXPECT_EQ(name_of("MAA="), ""); }
 
 }  // namespace
-}  // namespace ottla::io::test
+}  // namespace ottla::security
