@@ -16,6 +16,9 @@ constexpr Duration kLeaderPatience = std::chrono::milliseconds(500);
 /// So often a damaged leader gives way without a pause: it may not know its producers' last batches. Not for ever,
 /// because its successor may be damaged too.
 constexpr int64_t kQuickReturns = 3;
+/// A follower whose leader has its missing records does not fetch, so it must not wait in the ISR. It may have used up its
+/// quick returns as a leader. Only a truncation that keeps failing reaches this limit.
+constexpr int64_t kQuickRefills = 20;
 /// Followers with a remote gap decide this far apart, so that each sees whether the one before it has left the ISR.
 constexpr Duration kGapStagger = std::chrono::seconds(1);
 
@@ -55,7 +58,8 @@ Repair::Step Repair::next(const metadata::Partition& partition,
         const bool stays_full =
             gives_way && now - *full_since_ >= (leads ? kLeaderPatience : kFollowerPatience);
         const bool is_urgent =
-            is_damaged() && (has_successor || can_refill) && damaged_returns_ <= kQuickReturns;
+            (is_damaged() && has_successor && damaged_returns_ <= kQuickReturns) ||
+            (can_refill && damaged_returns_ <= kQuickRefills);
         const bool is_due = (repairs || stays_full) && now >= not_before_;
         return is_urgent || is_due ? Step::go_offline : Step::wait;
     }

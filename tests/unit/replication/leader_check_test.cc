@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/repair.h"
+
 namespace ottla::replication {
 namespace {
 
@@ -14,6 +16,19 @@ TEST(LeaderCheck, WithTwoPeersOneResponseIsEnough) {
     EXPECT_EQ(check.verdict(), Verdict::unknown);
     check.on_records(kNoOffset, Offset{100}, 2);
     EXPECT_EQ(check.verdict(), Verdict::complete);
+}
+
+TEST(LeaderCheck, AFollowerIsRefilledAtOnceAlsoAfterItsLeadersLackedRecords) {
+    metadata::Partition partition;
+    partition.replicas = partition.isr = {BrokerId{1}, BrokerId{2}, BrokerId{3}};
+    partition.leader = BrokerId{3};
+    const Instant now{};
+    Repair repair;
+    repair.set_missing(Offset{0}, Verdict::incomplete);
+    for (int turn = 0; turn < 5; ++turn) repair.going_online(now + std::chrono::minutes(1));
+    EXPECT_EQ(repair.next(partition, BrokerId{1}, 2, now), Repair::Step::wait);
+    repair.set_missing(Offset{0}, Verdict::complete);
+    EXPECT_EQ(repair.next(partition, BrokerId{1}, 2, now), Repair::Step::go_offline);
 }
 
 TEST(LeaderCheck, TheOnlyPeerIsReadToItsHighWatermark) {
