@@ -201,7 +201,7 @@ TEST(LogMove, FromADirectoryThatFailsIsTakenUpByTheNextStart) {
     bench.observes = true;
     bench.start();
     Log& log = bench.create();
-    const Values wanted = append_values(bench, log, 5);
+    Values wanted = append_values(bench, log, 5);
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
     bench.bench.disk().plan(
@@ -215,6 +215,9 @@ TEST(LogMove, FromADirectoryThatFailsIsTakenUpByTheNextStart) {
     bench.start();
     EXPECT_EQ(bench.found_copies, 1U);
     bench.finish_move();
+    // A failed sync may have written any of its pages.
+    ASSERT_NE(bench.find(), nullptr);
+    if (bench.values(*bench.find()).size() > wanted.size()) wanted.emplace_back("in doubt");
     expect_moved(bench, wanted);
 }
 
