@@ -24,6 +24,7 @@ ottla_module(storage
     UNIT load/folder_listing.cc load/gap_filler.cc load/load_plan.cc
     UNIT directory/interrupted_moves.cc
     UNIT directory/guard.cc directory/salvage.cc directory/stale_state.cc directory/torn_copy.cc
+        directory/visible_catalogues.cc
     UNIT directory/kept_folder.cc
     UNIT move/log_move.cc move/log_moves.cc move/move_count.cc
         upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc

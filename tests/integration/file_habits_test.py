@@ -126,6 +126,12 @@ class Habits(unittest.TestCase):
         shell("mv $DIR/meta.properties $DIR/.ottla-restoring; rm -rf $DIR/*", DIR=broker.data)
         self.assertIn("`ottla restore` was interrupted", refusal(broker))
 
+    def test_the_removal_of_all_our_visible_files_after_a_crash_is_reported(self):
+        broker = self.used_node("kill")
+        shell("rm -rf $DIR/ottla*", DIR=broker.data)
+        broker.start()
+        broker.wait_for_log("Acknowledged records may be missing")
+
     def test_every_kind_of_copy_has_every_record(self):
         for how in HOW:
             source = self.used_node(how)

@@ -40,7 +40,8 @@ def produce_everything(broker):
 def files_of(directory):
     found = sorted(path for path in glob.glob(f"{directory}/**/*", recursive=True, include_hidden=True)
                    if os.path.isfile(path))
-    return [path for path in found if os.path.basename(path) not in (".lock", "ottla-stamp") and "/ottla+" not in path]
+    without_kind = (".lock", "ottla-stamp", "ottla-catalogues")
+    return [path for path in found if os.path.basename(path) not in without_kind and "/ottla+" not in path]
 
 
 class Inspect(unittest.TestCase):

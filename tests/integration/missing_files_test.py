@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from harness import Broker, cli
+from harness import Broker, cli, run
 from local_cluster import LocalCluster, ask, wait_until
 from segments import batches
 from tiered import FAST, LAST_UPLOADED, LOCAL_START, LOG_END, LOG_START, consume, create, offset, produce, three_nodes
@@ -46,6 +46,10 @@ HABITS: dict[str, Callable[[list[Path]], None]] = {
     "emptied": empty_folder,
     "folder": lambda files: shutil.rmtree(files[0].parent),
 }
+
+
+def replace_by_copy(node: Broker, pattern: str = "*") -> None:
+    run("bash", "-c", f"mv {node.data} {node.data}.old; mkdir {node.data}; cp -r {node.data}.old/{pattern} {node.data}")
 
 
 def fill(target: Broker | LocalCluster, topic: str, settings: list[str] = PLAIN) -> None:
@@ -85,6 +89,35 @@ class OneNode(unittest.TestCase):
             node.restart("kill")
             for topic in HABITS:
                 self.assertEqual(consume(node, topic), [*left[topic], "more"])
+
+    def test_a_copy_is_compared_too(self) -> None:
+        for pattern in ("*", "."):
+            with self.subTest(pattern), Broker() as node:
+                fill(node, "t")
+                node.stop()
+                replace_by_copy(node, pattern)
+                first, end = (int(file.stem) for file in segments(node)[2:4])
+                remove(segments(node)[2])
+                node.start()
+                self.assertEqual(consume(node, "t"), RECORDS[:first] + RECORDS[end:])
+                node.wait_for_log(f"t-0: {MISSING}")
+
+    def test_what_another_program_has_removed_is_not_missing(self) -> None:
+        traces: dict[str, Callable[[Path], object]] = {
+            "*": lambda data: (data / "log-start-offset-checkpoint").write_text("0\n1\nt 0 1\n"),
+            ".": lambda data: (data / ".kafka_cleanshutdown").unlink(),
+        }
+        for pattern, leave_trace in traces.items():
+            with self.subTest(pattern), Broker() as node:
+                fill(node, "t")
+                node.stop()
+                leave_trace(Path(node.data))
+                remove_oldest(segments(node))
+                replace_by_copy(node, pattern)
+                node.start()
+                self.assertEqual(consume(node, "t"), RECORDS[int(segments(node)[0].stem) :])
+                node.stop()
+                self.assertNotIn(MISSING, "".join(node.lines))
 
     def test_after_a_kill(self) -> None:
         with Broker() as node:
@@ -159,6 +192,17 @@ class ThreeNodes(unittest.TestCase):
             self.wait_for_full_isr(cluster, ["oldest"])
             cli(cluster, "topic", "elect-leaders", "oldest", check=False)
             self.expect_repaired(cluster, list(HABITS))
+
+    def test_a_copy_that_lacks_segments_is_repaired(self) -> None:
+        with LocalCluster() as cluster:
+            fill(cluster, "t")
+            node = cluster.nodes[int(self.partition(cluster, "t")["replicas"].split(",")[0]) - 1]
+            node.stop()
+            replace_by_copy(node)
+            remove_oldest(segments(node))
+            node.start()
+            node.wait_for_log(MISSING)
+            self.expect_repaired(cluster, ["t"])
 
     def test_compacted_and_internal_topics_are_repaired(self) -> None:
         with three_nodes("offsets.topic.num.partitions=1") as cluster:

@@ -17,6 +17,7 @@
 #include "storage/directory/recovery.h"
 #include "storage/directory/salvage.h"
 #include "storage/directory/torn_copy.h"
+#include "storage/directory/visible_catalogues.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/journal/journal_replay.h"
 #include "storage/segment/atomic_file.h"
@@ -224,11 +225,16 @@ Task<Status> LogDirectory::read_sums(std::string_view shutdown) {
     if (was_closed && !ours_) note_damage(kCleanShutdownFile, "checksum mismatch");
     metadata_end_ = was_closed && ours_ ? parsed->metadata : std::nullopt;
     has_lost_guard_ = parsed && !clean_ && !is_guarded();
-    if (has_lost_guard_ && !parsed->stopped) {
-        // A first start writes the sums before it makes the guard.
+    if (has_lost_guard_ && parsed->files.contains(kStampFile)) {
         const auto stamp = co_await read_file(ports_.files, file(kStampFile), kMostProperties);
-        has_lost_guard_ = !stamp || !parsed->files.contains(kStampFile) ||
-                          !parsed->agrees(kStampFile, stamp->text());
+        // A first start writes the sums before it makes the guard.
+        has_lost_guard_ = parsed->stopped || !stamp || !parsed->agrees(kStampFile, stamp->text());
+        if (!stamp && stamp.error().code == ErrorCode::not_found) {
+            warnings_.push_back(fmt::format(
+                "log directory {}: the node has not shut down cleanly, but {} and {} are gone, so "
+                "files were removed or replaced. Acknowledged records may be missing",
+                path_, kGuardFolder, kStampFile));
+        }
     }
     if (ours_) {
         sums_ = *std::move(parsed);
@@ -491,12 +497,17 @@ Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths, Intact 
 }
 
 /// Without a proof that nobody else has been here they are worth nothing: the guard folder after a crash,
-/// after a clean stop the sums of that stop, which name them all.
+/// after a clean stop the sums of that stop, which name them all. A copy has a proof of its own.
 Task<Status> LogDirectory::read_catalogues(std::span<const DirectoryEntry> entries) {
     const StateLocation& location = guard_.catalogues;
     const std::vector<std::string> names = catalogues_among(location, entries);
     known_ = KnownLogs(settings_.faults);
-    if (!is_guarded() && !ours_) co_return Status();
+    if (!is_guarded() && !ours_) {
+        auto reading = read_visible_catalogues(ports_.files, path_, served().directory_id);
+        CO_TRY(std::vector<Catalogue> visible, co_await std::move(reading));
+        for (Catalogue& catalogue : visible) known_.add(std::move(catalogue));
+        co_return Status();
+    }
     std::vector<std::string> summed;
     for (const auto& [name, sum] : sums_.files) {
         if (is_catalogue_file(StateLocation::hidden(path_).name_of(name))) summed.push_back(name);
@@ -631,6 +642,7 @@ Task<Status> LogDirectory::enter_guard() {
     auto setting = set_journals_aside(syncs_, path_, visible.journals, ports_.runtime.wall_time());
     CO_TRY(const SetAsideWarning warning, co_await std::move(setting));
     if (warning) warnings_.push_back(*warning);
+    CO_TRY_STATUS(co_await remove_file(ports_.files, file(kVisibleCataloguesFile)));
     CO_TRY_STATUS(co_await raise_guard(syncs_, path_, recovered_));
     recovered_ = {};
     guard_ = visible;
@@ -697,6 +709,7 @@ Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
     CO_TRY_STATUS(co_await keep_catalogues(syncs_, path_));
     Buffer text = Buffer::copy_of(clean_shutdown_text(broker_epoch));
     CO_TRY_STATUS(co_await syncs_.replace_file(file(kCleanShutdownFile), text));
+    CO_TRY_STATUS(co_await write_visible_catalogues(syncs_, path_));
     CO_TRY_STATUS(co_await write_sums(true, metadata));
     co_return co_await lower_guard(syncs_, path_);
 }

@@ -11,6 +11,7 @@
 #include "storage/directory/directory_sums.h"
 #include "storage/directory/guard.h"
 #include "storage/directory/restoring_file.h"
+#include "storage/directory/visible_catalogues.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/catalogue.h"
 
@@ -27,6 +28,8 @@ bool is_stale(const DirectoryEntry& entry, const StateLocation& hidden, StaleSta
     if (name.starts_with(kCataloguePrefix) || name.starts_with(kRetiredPrefix) ||
         name.starts_with(kDroppedPrefix))
         return true;
+    // A restored copy brings its own.
+    if (entry.name == kVisibleCataloguesFile) return what != StaleState::proofs;
     // Beside a meta.properties, the restore that it marks has been replaced by other files.
     if (entry.name == kRestoringFile) return what != StaleState::everything;
     if (entry.name == kCleanShutdownFile || entry.name == kIncarnationFile)

@@ -137,7 +137,8 @@ public:
     }
     /// The next start looks at the files, as if somebody else had been here.
     void disown() {
-        CHECK(bench.run(ports().files.unlink(kDirectory + "/.ottla-sums")).has_value(), "ours");
+        for (const char* name : {"/.ottla-sums", "/ottla-catalogues"})
+            CHECK(bench.run(ports().files.unlink(kDirectory + name)).has_value(), "ours");
     }
     void kill() {
         drop();

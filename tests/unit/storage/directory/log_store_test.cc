@@ -76,7 +76,8 @@ TEST(LogStore, ACleanlyStoppedDirectoryHoldsKafkasFilesAndTwoPlainOnes) {
                         "empty-3/partition.metadata",
                         "log-start-offset-checkpoint",
                         "meta.properties",
-                        "ottla-stamp",  // Ours too.
+                        "ottla-catalogues",
+                        "ottla-stamp",  // Both are ours too.
                         "recovery-point-offset-checkpoint",
                         "replication-offset-checkpoint",
                         "t-0/00000000000000000000.index",

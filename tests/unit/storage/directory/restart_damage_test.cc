@@ -101,7 +101,7 @@ TEST(Restart, EpochsWhoseFileCannotBeReadOrIsGoneAreThoseOfTheBatches) {
         append_durably(bench, log, {"three"});
         bench.clean_stop();
         // As Kafka leaves a directory: nothing else knows the epochs.
-        for (const char* name : {".ottla-sums", ".ottla-catalogue-0"}) {
+        for (const char* name : {".ottla-sums", "ottla-catalogues"}) {
             static_cast<void>(bench.bench.run(bench.bench.files().unlink(kDirectory + "/" + name)));
         }
         const std::string file = kDirectory + "/t-0/" + std::string(kLeaderEpochFile);
@@ -259,7 +259,7 @@ TEST(Restart, ARaisedEpochThatWasNotDetectedDoesNotHideLaterRecords) {
     bench.epoch = LeaderEpoch{1};
     append_durably(bench, bench.create("t"), {"one", "two"});
     bench.clean_stop();
-    for (const char* name : {".ottla-sums", ".ottla-catalogue-0", "t-0/leader-epoch-checkpoint"}) {
+    for (const char* name : {".ottla-sums", "ottla-catalogues", "t-0/leader-epoch-checkpoint"}) {
         ASSERT_TRUE(bench.bench.run(bench.bench.files().unlink(kDirectory + "/" + name)));
     }
     const std::string path = kDirectory + "/t-0/00000000000000000000.log";
@@ -286,7 +286,7 @@ TEST(Restart, AWrongEpochFileOfKafkaNeverMakesSoundBatchesDamaged) {
     bench.epoch = LeaderEpoch{5};
     append_durably(bench, log, {"three"});
     bench.clean_stop();
-    for (const char* name : {".ottla-sums", ".ottla-catalogue-0"}) {
+    for (const char* name : {".ottla-sums", "ottla-catalogues"}) {
         static_cast<void>(bench.bench.run(bench.bench.files().unlink(kDirectory + "/" + name)));
     }
     const std::string file = kDirectory + "/t-0/" + std::string(kLeaderEpochFile);
@@ -309,7 +309,7 @@ TEST(Restart, TheStartOfALogThatWasTakenOverIsNotLeftToKafkasFile) {
     log.note_high_watermark(Offset{3});
     ASSERT_TRUE(log.delete_before(Offset{2}));
     bench.clean_stop();
-    for (const char* name : {".ottla-sums", ".ottla-catalogue-0"}) {
+    for (const char* name : {".ottla-sums", "ottla-catalogues"}) {
         static_cast<void>(bench.bench.run(bench.bench.files().unlink(kDirectory + "/" + name)));
     }
     bench.start();
