@@ -68,7 +68,7 @@ TEST(Departure, ACopyInACordonedDirectoryDoesNotCount) {
 }
 
 TEST(Departure, OfSetAsideLogsTheLongestMustStay) {
-    const auto is_safe = [](Copy leaving, Copy staying) {
+    const auto is_safe = [](const Copy& leaving, const Copy& staying) {
         return judge(brokers({1}), {.topics = {kept(Kind::set_aside, {leaving, staying})}})
             .is_safe();
     };
