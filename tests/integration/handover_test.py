@@ -78,8 +78,8 @@ class Handover(unittest.TestCase):
         return ask(self.cluster, "topic", "describe", "t")
 
     def wait_for_writes(self):
-        counts = [len(writer.acknowledged) for writer in self.writers]
-        wait_until(lambda: all(len(one.acknowledged) > count + 20 for one, count in zip(self.writers, counts)))
+        counts = {writer: len(writer.acknowledged) for writer in self.writers}
+        wait_until(lambda: all(len(writer.acknowledged) > count + 20 for writer, count in counts.items()))
 
     def settle(self):
         wait_until(lambda: all(is_ready(node) for node in self.cluster.nodes))
@@ -143,6 +143,27 @@ class Handover(unittest.TestCase):
         self.assert_nothing_is_lost()
         changes = series(self.cluster.nodes, "ottla_leader_changes_total")
         self.assertEqual(sum(count for labels, count in changes if labels == 'cause="reassignment"'), 3)
+
+    def test_a_burst_with_acks_0_is_kept_although_the_leader_stops_at_once(self):
+        values = [b"<%d>" % number for number in range(10**9, 10**9 + 300)]
+        leader = self.cluster.nodes[0]
+        with contextlib.closing(Wire(leader.port)) as wire:
+            for value in values:
+                wire.send_produce("t", batch([value], timestamp=int(time.time() * 1000)), acks=0)
+            leader.stop()
+        leader.start()
+        self.assert_nothing_is_lost()
+        self.assertEqual(len(set(values) - self.stored(0)), 0)
+
+    def test_the_last_node_does_not_wait_for_a_produce_that_cannot_commit(self):
+        last, *others = self.cluster.nodes
+        self.stop_writers()
+        self.links[0].delay = 30
+        with contextlib.closing(Wire(last.port)) as wire:
+            wire.send_produce("t", batch([b"stalled"], timestamp=int(time.time() * 1000)))
+            for node in (*others, last):
+                node.stop()
+        self.assertNotIn("REQUEST_TIMED_OUT", "".join(last.lines))
 
     def test_without_a_successor_an_election_is_dropped_and_a_shutdown_counts_as_a_failure(self):
         self.reassign([2, 1, 3])

@@ -222,8 +222,9 @@ Task<Status> resign_replicated(broker::Shard& shard) {
         const broker::PartitionKey key = at->first;
         replication::Partition& partition = *at->second;
         replication::Leadership leadership = partition.leadership();
-        const bool needs_followers =
-            leadership.in_sync_replicas.size() > 1 || partition.replicas().proposal();
+        const bool needs_followers = leadership.in_sync_replicas.size() > 1 ||
+                                     partition.replicas().proposal() ||
+                                     !partition.replicas().has_enough_in_sync();
         if (leadership.leader == shard.services().node.id && needs_followers) {
             leadership.leader = kNoBroker;
             partition.apply(leadership, partition.config());
