@@ -12,34 +12,34 @@
 namespace ottla::storage {
 namespace {
 
-using FileSums = decltype(DirectorySums::files);
+using Checksums = decltype(DirectorySums::files);
 
 constexpr uint64_t kMaxFileBytes = 4 * kMaxCatalogueBytes;
 /// Four blocks: the guard's two folders, its barrier, and the last block of its catalogue.
 constexpr size_t kSpareBytes = 16UZ * 1024;
 
 /// The files that Kafka or an older release changes when it runs.
-Task<Result<FileSums>> sum_kafka_files(FileSystem& files, std::string directory) {
-    FileSums sums;
+Task<Result<Checksums>> sum_kafka_files(FileSystem& files, std::string directory) {
+    Checksums checksums;
     for (const std::string_view name : {kRecoveryPointFile, kLogStartFile, kHighWatermarkFile,
                                         kCleanerOffsetFile, kCleanShutdownFile}) {
         const auto text = co_await read_file(files, join_path(directory, name), kMaxFileBytes);
-        if (text) sums.emplace(name, sum_of(text->span()));
+        if (text) checksums.emplace(name, sum_of(text->span()));
         if (!text && text.error().code != ErrorCode::not_found)
             co_return std::unexpected(text.error());
     }
-    co_return sums;
+    co_return checksums;
 }
 
 std::vector<Catalogue> parse_visible_catalogues(const Buffer& bytes,
-                                                const FileSums& present,
+                                                const Checksums& present,
                                                 bool has_hidden_files,
                                                 const Uuid& directory_id) {
     const size_t header_end = bytes.text().find("\n\n");
     if (header_end == std::string_view::npos) return {};
     const auto header = parse_directory_sums(bytes.text().substr(0, header_end + 1));
     if (!header) return {};
-    FileSums expected;
+    Checksums expected;
     std::vector<Catalogue> catalogues;
     size_t position = header_end + 2;
     for (const auto& [name, sum] : header->files) {
@@ -96,12 +96,12 @@ Task<Result<std::vector<Catalogue>>> read_visible_catalogues(FileSystem& files,
         co_await read_file(files, join_path(directory, kDirectorySumsFile), kMaxFileBytes);
     if (text) {
         // Where the directory was written, its hidden files alone decide.
-        const auto sums = parse_directory_sums(text->text());
+        const auto checksums = parse_directory_sums(text->text());
         const auto meta = co_await files.status(join_path(directory, kMetaPropertiesFile));
-        if (!sums || !meta || sums->formatted.value_or(meta->modified) == meta->modified)
+        if (!checksums || !meta || checksums->formatted.value_or(meta->modified) == meta->modified)
             co_return std::vector<Catalogue>();
     }
-    CO_TRY(const FileSums present, co_await sum_kafka_files(files, directory));
+    CO_TRY(const Checksums present, co_await sum_kafka_files(files, directory));
     // Beside our hidden files, the clean-shutdown file is missing only if another program has started here.
     const bool has_hidden_files = text.has_value() || present.contains(kCleanShutdownFile);
     co_return parse_visible_catalogues(*bytes, present, has_hidden_files, directory_id);

@@ -25,7 +25,7 @@ TEST(LeaderCheck, AFollowerIsRefilledAtOnceAlsoAfterItsLeadersLackedRecords) {
     const Instant now{};
     Repair repair;
     repair.set_missing(Offset{0}, Verdict::incomplete);
-    for (int turn = 0; turn < 5; ++turn) repair.going_online(now + std::chrono::minutes(1));
+    for (int i = 0; i < 5; ++i) repair.going_online(now + std::chrono::minutes(1));
     EXPECT_EQ(repair.next(partition, BrokerId{1}, 2, now), Repair::Step::wait);
     repair.set_missing(Offset{0}, Verdict::complete);
     EXPECT_EQ(repair.next(partition, BrokerId{1}, 2, now), Repair::Step::go_offline);
