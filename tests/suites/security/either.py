@@ -133,10 +133,13 @@ class Node(harness.Broker):
         self.start()
 
 
-@contextlib.contextmanager
 def cluster(systems, settings):
     ports = [harness.free_port(following=1) for _ in systems]
-    nodes = [Node(system, number, ports, settings) for number, system in enumerate(systems, 1)]
+    return started([Node(system, number, ports, settings) for number, system in enumerate(systems, 1)])
+
+
+@contextlib.contextmanager
+def started(nodes):
     with contextlib.ExitStack() as running:
         for node in nodes:
             running.push(node.__exit__)

@@ -128,16 +128,6 @@ class Node(either.Node):
 
 
 @contextlib.contextmanager
-def running(nodes):
-    with contextlib.ExitStack() as stack:
-        for node in nodes:
-            stack.push(node.__exit__)
-        for node, events in [(node, node.spawn()) for node in nodes]:
-            node.wait_ready(*events)
-        yield nodes
-
-
-@contextlib.contextmanager
 def traffic(site, nodes):
     """Each record takes new connections. At the end, all of them must be there."""
     stop, written = threading.Event(), []
@@ -264,7 +254,7 @@ def run_crls(checks, site, issuer, root):
         soon(lambda: is_cut_off(victim), "the end of the open connection")
         assert not site.admits(node.others[0], store) and not is_cut_off(bystander)
 
-    with running([node]):
+    with either.started([node]):
         with checks.check("a CA without a CRL is accepted, and health warns"):
             assert site.admits(node.port, put(site.folder / "direct.pem", root.issue("admin").store))
             code, told = site.health(node)
@@ -289,7 +279,7 @@ def run_crls(checks, site, issuer, root):
 def run_expiry(checks, site, issuer, roots):
     put(site.store, issuer.issue(role="server").store)
     (node,) = site.nodes(1)
-    with running([node]):
+    with either.started([node]):
         with checks.check("a start takes a file that nodes cannot log in with, and warns"):
             node.wait_for_log("may not let nodes log in")
             assert "clientAuth" in site.health(node)[1]
@@ -339,7 +329,7 @@ def run_mirror(checks, site, issuer, root):
             line = f"consume {topic} --to-end"
             suite.until(lambda line=line: value.encode() in site.cli(copy, line, check=False).stdout, "the copy")
 
-    with running([source, copy]):
+    with either.started([source, copy]):
         with checks.check("tls.key and tls.crt from DirectoryConfigProvider are reloaded"):
             for topic in "tu":
                 site.cli(source, f"topic create {topic}")
@@ -375,7 +365,7 @@ def run(checks, folder):
         with contextlib.ExitStack() as agent:
             agent.enter_context(vault.agent("issuer/issue/both", site.store, "60s"))
             suite.until(site.store.exists, "the first certificate")
-            with running(site.nodes(3)) as nodes:
+            with either.started(site.nodes(3)) as nodes:
                 run_agent(checks, site, nodes, issuer, roots)
                 agent.close()
                 run_bad_files(checks, site, nodes, issuer, roots)
