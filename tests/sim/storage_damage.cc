@@ -53,6 +53,7 @@ private:
         std::optional<Flip> flip = draw();
         if (!flip) return;
         SimDisk& disk = storage_.machine.disk();
+        const bool hides_epoch_start = is_in_first_epoch_field(*flip);
         if (!disk.flip_bit(flip->path, flip->position, flip->bit)) return;
         storage_.world.note(
             fmt::format("bit {} of byte {} of {} flips", flip->bit, flip->position, flip->path));
@@ -77,6 +78,8 @@ private:
         if (serves && storage_.refusals == 0) return;
         was_met_ = true;
         ++storage_.refused;
+        // If only that batch knew where its epoch began, the history now has the next batch, and keeps it.
+        if (hides_epoch_start) return;
         flip->path = storage_.follow(flip->path);
         if (is_still_there(*flip, *hurt)) {
             disk.flip_bit(flip->path, flip->position, flip->bit);
@@ -174,6 +177,19 @@ private:
         // (ADR 0042), and one of these has none on one side.
         if (is_in_epoch(flip, 0) || is_in_epoch(flip, last)) return false;
         return !heads.has_gaps() || has_sums(flip.path);
+    }
+    /// Whether it hits the leader epoch of the first batch of an epoch.
+    [[nodiscard]] bool is_in_first_epoch_field(const Flip& flip) const {
+        if (!flip.path.ends_with(storage::kLogSuffix)) return false;
+        const std::string bytes = contents(flip.path);
+        BatchCursor cursor(as_bytes(bytes));
+        LeaderEpoch previous = kNoLeaderEpoch;
+        for (uint64_t head = 0; cursor.next() == BatchStep::batch; head += cursor.batch().size()) {
+            const LeaderEpoch epoch = cursor.batch().leader_epoch();
+            if (is_in_epoch(flip, head)) return epoch != previous;
+            previous = epoch;
+        }
+        return false;
     }
     static bool is_in_epoch(const Flip& flip, uint64_t head) {
         const uint64_t begin = head + batch_layout::kLeaderEpoch;
