@@ -9,6 +9,7 @@
 #include "base/uuid.h"
 #include "config/log_dirs.h"
 #include "metadata/delta.h"
+#include "raft/metadata_folder.h"
 #include "storage/directory/interrupted_moves.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -54,6 +55,39 @@ Status check_paths(std::vector<std::string> paths) {
         }
     }
     return {};
+}
+
+/// A disk that was taken out of use keeps its copy of the metadata log. If it is listed first again,
+/// the node must not act on the topics and retention settings of that time.
+Task<Status> check_metadata_is_newest(FileSystem& files,
+                                      std::string own_folder,
+                                      std::vector<std::string> paths) {
+    for (const std::string& path : paths) {
+        const std::string folder = storage::join_path(path, "__cluster_metadata-0");
+        if (folder == own_folder) continue;
+        const auto exists = co_await files.status(folder);
+        if (!exists) continue;
+        const auto other = co_await raft::read_metadata_copy(files, folder);
+        if (other ? other->log.end <= Offset{0} : other.error().code == ErrorCode::not_found)
+            continue;
+        const auto own = co_await raft::read_metadata_copy(files, own_folder);
+        const bool is_comparable = own && other && own->state.founded_at == other->state.founded_at;
+        if (is_comparable && other->log <= own->log) continue;
+        if (is_comparable)
+            co_return fail(
+                ErrorCode::invalid_config,
+                fmt::format("the metadata log in {0} is older than the one in {1}, so its settings "
+                            "could delete records: list {1} first in log.dirs, or set "
+                            "metadata.log.dir to it, and remove {2}",
+                            storage::parent_path(own_folder), path, own_folder));
+        co_return fail(
+            ErrorCode::invalid_config,
+            fmt::format("{} and {} are both metadata logs, and it is unknown which is current: "
+                        "list the directory of the one that the node last used first in log.dirs, "
+                        "or set metadata.log.dir to it, and move the other out of its directory",
+                        own_folder, folder));
+    }
+    co_return Status();
 }
 
 }  // namespace
@@ -242,6 +276,11 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
     });
     auto formatting = raft::format_if_empty(ports_, std::move(used), std::move(options));
     auto formatted = co_await std::move(formatting);
+    if (formatted) {
+        const Status newest =
+            co_await check_metadata_is_newest(ports_.files, formatted->metadata_log, paths());
+        if (!newest) formatted = std::unexpected(newest.error());
+    }
     if (!formatted) {
         co_await leave_as_found();
         co_return std::unexpected(formatted.error());
