@@ -148,8 +148,11 @@ private:
             error.detail += " Choose another name with --as NAME.";
         if (error.code == ErrorCode::eligible_leaders_not_available) {
             error.detail +=
-                has_gaps_ ? " Start the missing brokers, or" : " All brokers are running:";
-            error.detail += " restore what is left with --accept-loss.";
+                has_gaps_ ? " Start the missing brokers." : " All registered brokers are running.";
+            error.detail +=
+                " A disk that was removed from log.dirs, or a broker that was unregistered, may "
+                "have the rest: bring it back first. Or restore what is left with --accept-loss, "
+                "which also gives up the copies that return later.";
         }
         co_return std::unexpected(std::move(error));
     }

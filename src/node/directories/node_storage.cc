@@ -47,6 +47,22 @@ Task<Status> set_cluster_id(broker::NodeFacts& config, std::string id) {
     co_return Status();
 }
 
+void warn_of_unlisted(Logger& log,
+                      const std::vector<Uuid>& registered,
+                      const std::vector<storage::ServedDirectory>& served) {
+    // An offline directory may be the one that is missing, and has its own warning.
+    if (std::ranges::any_of(served, [](const auto& one) { return one.failure.has_value(); }))
+        return;
+    for (const Uuid& id : registered) {
+        if (std::ranges::count(served, id, &storage::ServedDirectory::directory_id) != 0) continue;
+        log.write(LogLevel::warning,
+                  fmt::format("the log directory with directory.id={} is no longer in log.dirs. "
+                              "Unless it was drained, it may have the last copy of deleted topics "
+                              "or set-aside logs",
+                              to_string(id)));
+    }
+}
+
 /// What the checkpoint files should say: a list for each directory.
 using Checkpoints = std::vector<std::vector<storage::LogCheckpoint>>;
 
@@ -109,13 +125,14 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
     std::erase_if(expected, [&given_up](const Uuid& id) {
         return std::ranges::find(given_up, to_string(id)) != given_up.end();
     });
-    auto formatting = directories_->format_added(std::move(expected));
+    auto formatting = directories_->format_added(expected);
     const auto formatted = co_await std::move(formatting);
     if (!formatted) {
         co_await directories_->leave_as_found();
         co_return std::unexpected(formatted.error());
     }
     for (const std::string& line : *formatted) lifecycle_.log().write(LogLevel::info, line);
+    warn_of_unlisted(lifecycle_.log(), expected, directories_->served());
     CO_TRY_STATUS(co_await directories_->replay_and_serve());
     log_warnings();
     for (const std::string& line : directories_->damage()) {

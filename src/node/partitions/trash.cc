@@ -362,9 +362,17 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     if (!may_remove(key, needs_space)) co_return Status();
     auto found = entries_.find(key);
     const TrashState state = state_of(found->second);
-    if (!std::exchange(found->second.is_being_removed, true) && found->second.details)
-        pending_space_[key.second].expect(found->second.details->log.bytes, runtime_.now());
     const storage::KeptLog log = found->second.log;
+    if (!std::exchange(found->second.is_being_removed, true) && found->second.details) {
+        const ListedLog& listed = found->second.details->log;
+        pending_space_[key.second].expect(listed.bytes, runtime_.now());
+        // Its broker or its disk may have been away during the undelete.
+        if (found->second.planned_at == Instant{} && image_->topic(log.topic_id))
+            log_.write(LogLevel::warning,
+                       fmt::format("trash: removing {} (log end offset {}), because its topic was "
+                                   "undeleted without this copy",
+                                   storage::kept_path(log), listed.end_offset));
+    }
     if (state == TrashState::deleted) {
         const Result<bool> stays = co_await drop_local_records(log);
         found = entries_.find(key);
