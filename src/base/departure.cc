@@ -181,8 +181,8 @@ std::vector<std::string> describe(const Verdict& verdict) {
                         to_string(verdict.retiring)));
     add_sentences(lines, verdict.unseen, [&](const Finding& one) {
         return fmt::format(
-            "no running broker has all of {}, but {} may: to undelete it, keep the disks, and "
-            "start the broker again",
+            "no complete copy of {} is known to stay, but {} may have one: keep the disks, because "
+            "an undelete needs the broker to run with them",
             describe(one), places);
     });
     add_sentences(lines, verdict.fewer, [&](const Finding& one) {

@@ -48,6 +48,7 @@ def take_out(node, target, voter_count=None, joins_by_itself=False):
     text = typed("ottla broker drain ID --log-dir /disk1 --execute", node, target).stderr.decode()
     assert "has the metadata log" in text, text
     assert ("remove-voter" in text) == ((voter_count or 0) > 1), text
+    assert ("auto.join" in text) == ((voter_count or 0) > 2), text
     if changes_voter:
         typed("ottla quorum remove-voter ID --force", node, target)
     node.stop()
@@ -207,6 +208,57 @@ class OnlyNode(unittest.TestCase):
         for topic in ("live", "orders", "found"):
             self.assertEqual(sorted(consume(node, topic)), LINES)
         self.assertEqual(sorted(consume(node, "tiered")), tiered)
+
+    def retire_the_first_disk(self):
+        """It is kept as it was, with a metadata log in which `orders` is deleted."""
+        node = self.enterContext(with_two_disks(Broker()))
+        fill(node, "orders", "1")
+        cli(node, "topic", "delete", "orders")
+        typed("ottla broker drain ID --log-dir /disk1 --execute", node, node)
+        node.stop()
+        node.overrides.append(f"log.dirs={second(node)}")
+        return node
+
+    def test_a_retired_disk_can_be_listed_again_but_not_first(self):
+        node = self.retire_the_first_disk()
+        typed("cp -a /disk1/__cluster_metadata-0 /disk2/", node, node)
+        typed("ottla quorum recover server.properties --execute", node, node)
+        node.start()
+        typed("ottla broker uncordon ID", node, node)
+        cli(node, "topic", "undelete", "orders")
+        for stop in (node.kill, node.stop):
+            stop()
+            with_two_disks(node)
+            self.assertRegex(refusal_of_start(node), f"in {node.data} is older .* list {second(node)} first")
+            node.overrides.append(f"log.dirs={second(node)},{node.data}")
+            node.start()
+            self.assertEqual(sorted(consume(node, "orders")), LINES)
+
+    def test_a_retired_disk_is_refused_beside_metadata_that_began_anew(self):
+        node = self.retire_the_first_disk()
+        typed("ottla quorum recover server.properties --accept-loss --execute", node, node)
+        node.start()
+        fill(node, "later", "1")
+        node.stop()
+        for paths in (f"{node.data},{second(node)}", f"{second(node)},{node.data}"):
+            node.overrides.append(f"log.dirs={paths}")
+            self.assertIn("unknown which is current", refusal_of_start(node))
+        shutil.rmtree(f"{node.data}/__cluster_metadata-0")
+        node.start()
+        self.assertEqual(sorted(consume(node, "later")), LINES)
+
+    def test_a_disk_with_only_trash_neither_leaves_nor_is_emptied_in_silence(self):
+        node = self.enterContext(with_two_disks(Broker()))
+        fill(node, "orders", "1")
+        cli(node, "topic", "delete", "orders")
+        wait_until(lambda: [row["complete"] for row in ask(node, "topic", "trash")] == [True])
+        node.overrides.append(f"log.dirs={node.data}")
+        node.restart("stop")
+        node.wait_for_log("is no longer in log.dirs")
+        self.assertRegex(said(node, "topic undelete orders", code=1), "removed from log.dirs.*unregistered")
+        cli(node, "topic", "undelete", "orders", "--accept-loss")
+        with_two_disks(node).restart("stop")
+        node.wait_for_log("its topic was undeleted without this copy")
 
     def test_a_cordon_alone_moves_the_trash(self):
         node = self.enterContext(with_two_disks(Broker()))

@@ -71,6 +71,8 @@ std::string DepartureReport::metadata_advice(const departure::Place& place) cons
                             "--force` before the stop, and `ottla quorum add-voter {0} HOST:PORT` "
                             "after the start",
                             place.broker);
+        if (voters_.size() >= 3)
+            advice += ", unless the node has controller.quorum.auto.join.enable=true";
     }
     return advice + " (\"Take a disk out of use\" in docs/OPERATIONS.md)";
 }

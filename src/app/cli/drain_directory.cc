@@ -255,6 +255,15 @@ Task<Status> drain_directory(Session session,
     if (!verdict.lost.empty() || !verdict.fewer.empty())
         notice("the broker has not moved all of its trash; its log says why");
     CO_TRY_STATUS(report.conclude(verdict, accepts_loss));
+    // An older Ottla lists its trash, but neither moves it nor says which directory has it.
+    if (!verdict.unseen.empty() && verdict.unknown.contains(place) && !accepts_loss)
+        co_return fail(
+            ErrorCode::policy_violation,
+            fmt::format("do not remove {} yet: it may have the last copy of {} deleted topic(s), "
+                        "first of {}. Upgrade the broker, or undelete or purge them. Then repeat "
+                        "this command, or add --accept-loss to give up all of it",
+                        departure::to_string({place}), verdict.unseen.size(),
+                        verdict.unseen.front().name));
     notice(fmt::format("{} has no replicas left: stop the node, and remove it from log.dirs",
                        departure::to_string({place})));
     co_return Status();
