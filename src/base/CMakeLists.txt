@@ -10,7 +10,7 @@ ottla_module(base EXCEPTIONS
         settings/balancer.cc settings/registry.cc allocation_cache.cc
     UNIT departure.cc
     UNIT send_progress.cc
-    UNIT sensitive_settings.cc
+    UNIT sensitive_settings.cc sensitive_values.cc
     UNIT crc32c.cc
     UNIT json.cc
     UNIT version.cc

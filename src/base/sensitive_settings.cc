@@ -45,6 +45,26 @@ std::string hide_url_logins(std::string_view text, std::string_view url_ends) {
     return shown.append(text);
 }
 
+/// Only these settings are searched for a login without a scheme, because voters and principals have '@' too.
+constexpr std::string_view kEndsOfUrlSettings[] = {".url", ".listener", "ottla.remote.storage"};
+
+std::string url_without_login(std::string_view url) {
+    return url.contains("://") ? hide_url_logins(url, "") : without_login(url);
+}
+
+/// Replaces the value in each NAME=VALUE by what `shown` makes of it.
+template <class Show>
+void replace_values(std::string& text, std::string_view name, Show shown) {
+    const std::string start = std::string(name) + '=';
+    for (size_t at = text.find(start); at != std::string::npos; at = text.find(start, at)) {
+        at += start.size();
+        // A value can contain spaces, and the error for an invalid one continues with these words.
+        size_t end = text.find(": must ", at);
+        if (end == std::string::npos) end = std::min(text.find(' ', at), text.size());
+        text.replace(at, end - at, shown(std::string_view(text).substr(at, end - at)));
+    }
+}
+
 }  // namespace
 
 std::string without_url_logins(std::string_view message) { return hide_url_logins(message, " \""); }
@@ -55,8 +75,10 @@ SensitiveSettings::SensitiveSettings(const Settings& settings)
 bool SensitiveSettings::is_listed(std::string_view name) const {
     if (listed_.empty()) return false;
     const Setting* const general = find_listener_setting(name);
-    return std::ranges::count(listed_, name) > 0 ||
-           (general != nullptr && std::ranges::count(listed_, general->name) > 0);
+    return std::ranges::any_of(listed_, [&](const std::string& listed) {
+        const std::string lower = ascii_lower(listed);
+        return listed == name || lower == name || (general != nullptr && lower == general->name);
+    });
 }
 
 bool SensitiveSettings::is_secret(std::string_view name) const {
@@ -66,22 +88,23 @@ bool SensitiveSettings::is_secret(std::string_view name) const {
 }
 
 std::string SensitiveSettings::shown(std::string_view name, std::string_view value) const {
-    return is_secret(name) ? std::string(kHiddenValue) : hide_url_logins(value, "");
+    if (is_secret(name)) return std::string(kHiddenValue);
+    const auto is_end = [name](std::string_view end) { return name.ends_with(end); };
+    return std::ranges::any_of(kEndsOfUrlSettings, is_end) ? url_without_login(value)
+                                                           : hide_url_logins(value, "");
 }
 
 std::string SensitiveSettings::scrubbed(std::string_view message) const {
     std::string text = without_url_logins(message);
+    for (const std::string_view end : kEndsOfUrlSettings)
+        replace_values(text, end, url_without_login);
     for (const std::string& listed : listed_) {
+        const std::string name = ascii_lower(listed);
         // The error for a listener's setting has only the general name.
-        const Setting* const general = find_listener_setting(listed);
-        const std::string start = std::string(general != nullptr ? general->name : listed) + '=';
-        for (size_t at = text.find(start); at != std::string::npos; at = text.find(start, at)) {
-            at += start.size();
-            // A value can contain spaces, and the error for an invalid one continues with these words.
-            size_t end = text.find(": must ", at);
-            if (end == std::string::npos) end = std::min(text.find(' ', at), text.size());
-            text.replace(at, end - at, kHiddenValue);
-        }
+        const Setting* const general = find_listener_setting(name);
+        const auto hidden = [](std::string_view /*value*/) { return kHiddenValue; };
+        replace_values(text, general != nullptr ? general->name : name, hidden);
+        if (name != listed) replace_values(text, listed, hidden);
     }
     return text;
 }

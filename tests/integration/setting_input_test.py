@@ -56,12 +56,51 @@ class SettingInput(unittest.TestCase):
             broker.stop()
             self.assertNotIn(SECRET, "".join(broker.lines))
 
+    def test_an_error_quotes_no_part_of_a_hidden_value(self):
+        sasl = "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"
+        for name, line in (
+            ("super.users", f"super.users=User:admin;a{SECRET}"),
+            ("Super.Users", f"super.users=a{SECRET}"),
+            ("sasl.enabled.mechanisms", f"{sasl}\nsasl.enabled.mechanisms=SCRAM-SHA-256,M{SECRET}"),
+            ("sasl.enabled.mechanisms", f"{sasl}\nlistener.name.plaintext.sasl.enabled.mechanisms=M{SECRET}"),
+            ("ssl.principal.mapping.rules", f"ssl.principal.mapping.rules=DEFAULT,RULE:{SECRET}"),
+            ("authorizer.class.name", f"authorizer.class.name=com.example.A{SECRET}"),
+            ("advertised.listeners", f"advertised.listeners=no address {SECRET}"),
+        ):
+            for verb in ("config check", "start"):
+                with self.subTest(line=line, verb=verb):
+                    said = self.with_file(verb, f"ottla.sensitive.settings={name}\n{line}", 1)
+                    self.assertEqual((SECRET in said, "(hidden)" in said), (False, True), said)
+        provider = "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider"
+        provided = f"config.providers=env\n{provider}\nsuper.users=${{env:ADMINS}}"
+        self.assertIn("super.users: (hidden)", self.with_file("start", provided, 1, ADMINS=f"User:a;b{SECRET}"))
+
+    def test_a_rejected_change_does_not_quote_a_hidden_value(self):
+        with Broker("ottla.sensitive.settings=log.retention.ms,cordoned.log.dirs") as broker:
+            for change in (
+                f"brokers --set log.retention.ms={SECRET}x",
+                f"broker 1 --set log.retention.ms={SECRET}x",
+                f"broker 1 --set cordoned.log.dirs=/{SECRET}",
+            ):
+                said = cli(broker, "config", "alter", *change.split(), check=False).stderr.decode()
+                self.assertEqual((SECRET in said, "(hidden)" in said), (False, True), said)
+
+    def test_a_name_that_hides_nothing_gets_a_warning(self):
+        for names, hint in (("broker.rak", "did you mean broker.rack"), ("broker.rack;super.users", "commas")):
+            said = self.with_file("config check --strict", f"ottla.sensitive.settings={names}", 1)
+            self.assertRegex(said, f"hides nothing .{hint}")
+        text = f"ottla.sensitive.settings=Broker.Rack\nbroker.rack={SECRET}"
+        self.assertNotIn(SECRET, self.with_file("config check --strict", text, 0))
+
     def test_a_login_in_a_url_is_shown_nowhere(self):
         for line in (
             f"ottla.remote.storage=s3://KEY:{SECRET}@bucket",
             f"ottla.remote.storage=s3://KEY:a/b@{SECRET}/c@bucket/prefix",
             f"ottla.remote.storage=s3://bucket?access_key=KEY&secret_key={SECRET}",
             f"ottla.rest.listener=https://user:{SECRET}@127.0.0.1:1",
+            f"ottla.rest.listener=user:{SECRET}@127.0.0.1:1,b",
+            f"ottla.remote.storage=KEY:{SECRET}@bucket\nnum.partitions=x",
+            f"sasl.oauthbearer.jwks.endpoint.url=user:{SECRET}@127.0.0.1:1/keys\nnum.partitions=x",
             f"num.partitions=http://user:{SECRET}@host",
             f"num.partitions=x {SECRET}\nottla.sensitive.settings=num.partitions",
         ):

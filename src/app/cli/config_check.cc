@@ -18,6 +18,7 @@
 #include "app/daemon/shard_count.h"
 #include "base/listener_settings.h"
 #include "base/mirror_settings.h"
+#include "base/sensitive_values.h"
 #include "base/settings/quorum.h"
 #include "config/log_dirs.h"
 #include "config/memory_fit.h"
@@ -196,10 +197,11 @@ Status check(Arguments& arguments) {
                               : fail(ErrorCode::invalid_config, invalid.begin()->second);
     for (const std::string& note : configured.notes) notice(note);
     for (const std::string& warning : warnings.lines)
-        notice("warning: " + sensitive.scrubbed(warning));
+        notice("warning: " + without_sensitive_values(warning, configured.settings));
     if (!starts) {
-        const Error why =
-            explain_configuration_error(starts.error(), sensitive, configured.variables);
+        Error why = starts.error();
+        why.detail = without_sensitive_values(why.detail, configured.settings);
+        why = explain_configuration_error(why, sensitive, configured.variables);
         return fail(ErrorCode::invalid_config, "a node would not start: " + why.detail);
     }
     if (is_strict && !warnings.lines.empty())

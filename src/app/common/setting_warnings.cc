@@ -4,7 +4,12 @@
 #include <fmt/format.h>
 
 #include "base/ip_address.h"
+#include "base/java_text.h"
+#include "base/listener_settings.h"
+#include "base/mirror_settings.h"
 #include "base/resource_settings.h"
+#include "base/sensitive_settings.h"
+#include "base/settings/access.h"
 #include "base/settings/groups.h"
 #include "base/settings/network.h"
 #include "base/settings/replication.h"
@@ -29,10 +34,26 @@ std::vector<std::pair<NumberKey, NumberKey>> ordered_settings() {
     return pairs;
 }
 
+/// The setting that was meant would be shown.
+void warn_of_unknown_sensitive(const Settings& settings, std::vector<std::string>& warnings) {
+    for (const std::string& listed : settings.list(setting::kOttlaSensitiveSettings)) {
+        const std::string name = ascii_lower(listed);
+        if (find_broker_setting(name) != nullptr || find_listener_setting(name) != nullptr ||
+            name.starts_with(mirror_setting::kPrefix))
+            continue;
+        const std::string_view near = nearest_broker_setting(name);
+        warnings.push_back(fmt::format(
+            "ottla.sensitive.settings: {} is not a broker setting, so it hides nothing ({})",
+            listed,
+            near.empty() ? "commas separate the names" : fmt::format("did you mean {}?", near)));
+    }
+}
+
 }  // namespace
 
 std::vector<std::string> setting_warnings(const Settings& settings) {
     std::vector<std::string> warnings;
+    warn_of_unknown_sensitive(settings, warnings);
     for (const auto& [lower, upper] : ordered_settings()) {
         if (settings.number(lower) <= settings.number(upper)) continue;
         warnings.push_back(fmt::format("{}={} should not exceed {}={}", lower.name,
@@ -44,7 +65,7 @@ std::vector<std::string> setting_warnings(const Settings& settings) {
         if (parse_ip_address(host)) continue;
         warnings.push_back(fmt::format(
             "max.connections.per.ip.overrides: {} is ignored, because it is not an IP address",
-            host));
+            SensitiveSettings(settings).shown(setting::kMaxConnectionsPerIpOverrides.name, host)));
     }
     if (overrides.empty() && settings.number(setting::kMaxConnectionsPerIp) == 0) {
         warnings.emplace_back(

@@ -24,6 +24,7 @@
 #include "app/daemon/service_manager.h"
 #include "app/daemon/shard_count.h"
 #include "base/background.h"
+#include "base/sensitive_values.h"
 #include "base/settings/admin.h"
 #include "base/settings/balancer.h"
 #include "base/settings/process.h"
@@ -106,8 +107,9 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
 }
 
 /// Returns the exit code. A JSON log has no lines of another format.
-int fail_start(const Error& error, const Configured& configured, ServerLog& log) {
+int fail_start(Error error, const Configured& configured, ServerLog& log) {
     const Settings& settings = configured.settings;
+    error.detail = without_sensitive_values(error.detail, settings);
     const Error why =
         explain_configuration_error(error, SensitiveSettings(settings), configured.variables);
     if (settings.text(setting::kOttlaLogFormat) != "json" && log.flush()) return complain(why);

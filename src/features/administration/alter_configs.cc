@@ -8,6 +8,8 @@
 
 #include "base/listener_settings.h"
 #include "base/printable.h"
+#include "base/sensitive_settings.h"
+#include "base/sensitive_values.h"
 #include "base/settings/logs.h"
 #include "base/time_slice.h"
 #include "config/cordoned.h"
@@ -155,8 +157,10 @@ Task<Status> check_own_change(AdminContext context, Resource resource) {
         auto checking = context.on(ShardIndex{0}, std::move(work));
         checked = co_await std::move(checking);
     }
-    if (!checked) checked.error().code = ErrorCode::invalid_request;  // As Kafka: KAFKA-13609.
-    co_return checked;
+    if (checked) co_return checked;
+    // The code is Kafka's: KAFKA-13609.
+    co_return fail(ErrorCode::invalid_request,
+                   without_sensitive_values(checked.error().detail, proposed));
 }
 
 template <class Answer>
@@ -223,6 +227,7 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
     }
     if (rest.resources.empty()) co_return response;
     ChangeNote note(context);
+    const SensitiveSettings sensitive(context.services().metadata.effective().configured());
     auto asking = context.ask_controller(rest);
     const auto answered = co_await std::move(asking);
     // The controller answers in an order of its own: what it refused comes last.
@@ -240,6 +245,9 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
             set_status(answer, std::unexpected(answered.error()));
         } else if (result != results.end()) {
             answer = answered->responses[result->second];
+            const auto type = static_cast<metadata::ResourceType>(answer.resource_type);
+            if (answer.error_message && type == metadata::ResourceType::broker)
+                answer.error_message = sensitive.scrubbed(*answer.error_message);
         }
         if (!request.validate_only) log_change(context, rest.resources[i], answer.error_code);
         if (request.validate_only || answer.error_code != 0) continue;
