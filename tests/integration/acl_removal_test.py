@@ -59,6 +59,26 @@ class AclRemoval(unittest.TestCase):
         self.do("acl remove --user bob --widen-access")
         self.do("acl check stranger read topic:alone --exit-code")
 
+    def test_the_advice_for_a_kept_grant_revokes_it(self):
+        self.start(OPEN, acls=["allow bob write topic:t"])
+        self.assertRegex(self.do("acl remove --user bob", 1), "still grants access.*ottla acl allow.*ottla acl deny")
+        self.do("acl allow alice write topic:t")
+        self.do("acl remove --user bob")
+        self.do("acl check bob write topic:t --exit-code", 1)
+
+    def test_access_that_stays_through_another_acl_is_named(self):
+        self.start(acls=["allow bob all topic:a", "allow bob write topic:b topic:b*", "allow * read topic:c"])
+        for selection, grant in (
+            ("topic:a --user bob --operation write", "User:bob from * to ALL TOPIC a"),
+            ("--user bob --operation delete --host 192.0.2.1", "User:bob from * to ALL TOPIC a"),
+            ("topic:b --user bob", "User:bob from * to WRITE TOPIC b (PREFIXED)"),
+            ("topic:c --user bob --operation describe --dry-run", "User:* from * to READ TOPIC c"),
+        ):
+            self.assertIn(f"access stays through allow {grant}", self.do(f"acl remove {selection}"))
+        self.do("acl deny bob write topic:a")
+        for selection in ("topic:a --user bob --operation write --effect allow", "topic:a --user eve", "topic:b*"):
+            self.assertNotIn("warning", self.do(f"acl remove {selection}"))
+
     def test_prune_keeps_the_same_acls(self):
         self.start(OPEN, acls=["allow bob read,write topic:a", "allow bob read topic:b", "deny bob read topic:c"])
         file = "acls: [{principal: bob, operations: describe, resources: 'topic:a'}]"

@@ -97,6 +97,12 @@ Status report_kept_acls(const security::AclRemoval& plan) {
                         "allow.everyone.if.no.acl.found would open it to everyone",
                         to_string(acl), resource_text(acl)));
     }
+    if (!plan.kept_last.empty()) {
+        notice(
+            "an ALLOW that is kept still grants access; to revoke it, first give its resource "
+            "another ACL, with `ottla acl allow` for those who should use it or `ottla acl deny` "
+            "for this user, and then run this command again");
+    }
     const size_t kept = plan.kept_denials.size() + plan.kept_last.size();
     if (kept == 0) return {};
     return fail(ErrorCode::policy_violation,

@@ -2,6 +2,10 @@
 // ottla acl list|allow|deny|remove|check
 #include <fmt/format.h>
 
+#include <bit>
+#include <ranges>
+#include <set>
+
 #include "app/cli/acl_changes.h"
 #include "app/cli/acl_words.h"
 #include "app/cli/cli.h"
@@ -38,6 +42,49 @@ struct Selection {
     }
 };
 
+/// The ALLOW ACLs among `remaining` that grant some of the selected access without being selected: through ALL, an
+/// implied operation, a prefix or a wildcard.
+std::set<Acl> other_grants(const Selection& selection, const std::vector<Acl>& remaining) {
+    using security::Operation;
+    const security::AclFilter& filter = selection.filter;
+    security::Authorizer authorizer(security::Authorizer::Policy{});
+    for (const Acl& acl : remaining) authorizer.add(acl);
+    int32_t selected = 0;
+    for (const Operation one : selection.operations)
+        selected |= one == Operation::any || one == Operation::all ? ~0 : security::bits_of({one});
+    std::set<Acl> grants;
+    for (const Acl& acl : remaining) {
+        if (acl.effect != security::Effect::allow) continue;
+        if (filter.name && filter.resource != acl.resource) continue;
+        const std::string principal = filter.principal.value_or(acl.principal);
+        const std::string host = filter.host.value_or(acl.host);
+        const std::string name = filter.name.value_or(acl.name);
+        auto asked = static_cast<uint32_t>(selected & security::operations_on(acl.resource));
+        for (; asked != 0; asked &= asked - 1) {
+            const auto operation = static_cast<Operation>(std::countr_zero(asked));
+            if (!authorizer.allows({principal, host}, operation, acl.resource, name)) continue;
+            const auto rule =
+                authorizer.explain({principal, host}, operation, acl.resource, name).rule;
+            if (rule && !selection.matches(*rule)) grants.insert(*rule);
+        }
+    }
+    return grants;
+}
+
+/// This is no error: scripts replace an ACL by a wider one, and repeat removals.
+void warn_of_other_grants(const Selection& selection, const std::vector<Acl>& remaining) {
+    constexpr size_t kMaxNamed = 10;
+    if (selection.filter.effect == security::Effect::deny) return;
+    const std::set<Acl> grants = other_grants(selection, remaining);
+    if (grants.empty()) return;
+    for (const Acl& acl : grants | std::views::take(kMaxNamed))
+        notice(fmt::format("warning: access stays through {}", to_string(acl)));
+    notice(
+        fmt::format("warning: {} other ACL(s) still grant this access; to revoke it, replace them "
+                    "by narrower ones, or add a DENY with `ottla acl deny`",
+                    grants.size()));
+}
+
 class List final : public Command {
 public:
     Selection selection;
@@ -66,10 +113,12 @@ public:
         for (const Acl& acl : all) (selection.matches(acl) ? unwanted : staying).push_back(acl);
         if (unwanted.empty()) notice("no ACL matches, so nothing was removed");
         const security::AclRemoval plan =
-            co_await plan_acl_removal(session, std::move(unwanted), std::move(staying), may_widen);
+            co_await plan_acl_removal(session, std::move(unwanted), staying, may_widen);
         if (!is_dry_run) CO_TRY_STATUS(co_await delete_acls(session, plan.removed));
         print(render(rows_of(plan.removed), session.format));
         if (is_dry_run) notice("dry run, nothing was changed");
+        staying.insert(staying.end(), plan.kept_denials.begin(), plan.kept_denials.end());
+        warn_of_other_grants(selection, staying);
         co_return report_kept_acls(plan);
     }
 };
