@@ -101,7 +101,10 @@ private:
     template <class Request>
     void describe(const Request& request) {
         for (const auto& resource : request.resources) {
-            std::string item = resource.resource_name + ":";
+            const auto type = static_cast<metadata::ResourceType>(resource.resource_type);
+            const bool is_of_all =
+                type == metadata::ResourceType::broker && resource.resource_name.empty();
+            std::string item = is_of_all ? "all brokers:" : resource.resource_name + ":";
             for (const auto& config : resource.configs) item += " " + config.name;
             add(item);
         }

@@ -36,7 +36,7 @@ class AutomaticChanges(unittest.TestCase):
         source = self.enterContext(Broker(*SECURED))
         do(source, "topic create t")
         do(source, "acl allow bob read topic:t")
-        create(self.node, source, "--set acls.enable=true")
+        create(self.node, source, "--set acls.enable=TRUE --set follow.log.start=True")
         acl = "ACL allow User:bob from * to READ TOPIC t (LITERAL)"
         wait_until(lambda: f"create {acl}" in self.changes("mirror m"))
         before = self.changes("")
@@ -53,6 +53,7 @@ class AutomaticChanges(unittest.TestCase):
         self.node.stop()
         self.assertEqual(self.changes("")[len(before) :], [f"delete {acl}", "set max.message.bytes of topic t"])
         self.assertNotIn("ottla.mirror", str(before))
+        self.assertIn('"request":"all brokers: log.retention.ms"', self.file.read_text())
         run(OTTLA, "audit", "verify", str(self.file))
 
 

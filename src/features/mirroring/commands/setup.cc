@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/java_text.h"
 #include "base/printable.h"
 #include "base/uuid.h"
 #include "controller/access_rules.h"
@@ -30,7 +31,7 @@ std::string ids_of_conflicts(const std::vector<NewTopic>& topics) {
 /// A throttle or an exclusion has to work while the source is down.
 bool needs_source(const client::MirrorCommand& command) {
     const auto sets = [&command](const char* name, std::string_view unless) {
-        return command.set.contains(name) && command.set.at(name) != unless;
+        return command.set.contains(name) && ascii_lower(command.set.at(name)) != unless;
     };
     return changes_access(command) || command.adopts || !command.executes ||
            sets("topics.include", "") || sets("acls.enable", "false") ||

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/java_text.h"
 #include "base/mirror_settings.h"
 #include "base/printable.h"
 #include "base/uuid.h"
@@ -26,7 +27,8 @@ Status apply_changes(const client::MirrorCommand& command, ConfigValues& values)
     }
     for (const auto& [name, value] : command.set) {
         TRY_STATUS(check_known(name));
-        values[name] = value;
+        const std::string_view usual = find_mirror_setting(name)->default_value;
+        values[name] = usual == "true" || usual == "false" ? ascii_lower(value) : value;
     }
     for (const std::string& name : split_list(text_in(values, "topic.properties.exclude"))) {
         if (find_topic_setting(name) == nullptr)
