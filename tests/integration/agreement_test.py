@@ -165,6 +165,18 @@ class Partitions(Agreement):
                 return line
         return self.fail(f"the command does not say '{text}'")
 
+    def test_the_throttle_of_an_interrupted_command_ends_with_its_cancelled_move(self):
+        with LocalCluster() as cluster:
+            cluster.join()
+            create_on(cluster.nodes[0], "t", [1, 2], min_isr=2)
+            cli(cluster, "produce", "t", stdin=(b"x" * 1000 + b"\n") * 20_000)
+            self.start_move(cluster, "--throttle", "1K").kill()
+            self.assertIn(b"the throttle is removed", cli(cluster, "topic", "reassign", "t", "--cancel").stderr)
+            for resource in (("topic", "t"), ("broker", "1"), ("broker", "2"), ("broker", "4")):
+                wait_until(
+                    lambda resource=resource: b"throttled" not in cli(cluster, "config", "describe", *resource).stdout
+                )
+
     def test_a_move_is_healthy_can_be_resumed_and_says_when_it_is_stuck(self):
         with LocalCluster() as cluster:
             fourth = cluster.join()

@@ -48,7 +48,7 @@ public:
     }
 };
 
-/// Partitions that are on their way stay where they were.
+/// Partitions that are on their way stay where they were. Their throttle ends with them.
 class Cancel final : public Command {
 public:
     TopicNames names;
@@ -60,8 +60,10 @@ public:
         std::erase_if(under_way, [this](const client::PartitionReplicas& one) {
             return !names.empty() && !names.contains(one.topic);
         });
+        Reassignments cancelled;
         for (client::PartitionReplicas& one : under_way) {
             one.replicas.reset();
+            cancelled[{one.topic, PartitionIndex{one.partition}}] = {};
             rows.rows.push_back({one.topic, int64_t{one.partition}});
         }
         if (!under_way.empty()) {
@@ -69,6 +71,30 @@ public:
                 co_await administration.reassign(std::move(under_way), session.deadline()));
         }
         print(render(rows, session.format));
+        if (cancelled.empty()) co_return Status();
+        const Status removed = co_await remove_throttle(session, std::move(cancelled));
+        if (!removed) notice(fmt::format("cannot remove the throttle: {}", removed.error().detail));
+        co_return Status();
+    }
+
+private:
+    /// The throttles of other topics may be the operator's own, so they stay.
+    static Task<Status> remove_throttle(Session session, Reassignments cancelled) {
+        TopicNames topics;
+        for (const auto& [partition, move] : cancelled) topics.insert(partition.topic);
+        CO_TRY(ConfigEdits edits,
+               co_await leftover_throttle_edits(session, cancelled, std::move(topics)));
+        if (edits.empty()) co_return Status();
+        CO_TRY(const Reassignments others, co_await list_reassignments(session));
+        // The moves of other topics still need the brokers' rates.
+        if (!others.empty()) {
+            std::erase_if(
+                edits, [](const auto& one) { return one.first.first == client::ConfigOf::broker; });
+        }
+        CO_TRY_STATUS(co_await apply_edits(session, std::move(edits)));
+        notice(
+            "the throttle is removed from these topics; `ottla topic moves --throttle off` removes "
+            "all others");
         co_return Status();
     }
 };
