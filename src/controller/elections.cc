@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 
 #include "base/settings/topic.h"
 #include "controller/placement.h"
 #include "controller/slow_disks.h"
 #include "metadata/delta.h"
 #include "metadata/min_isr.h"
+#include "metadata/shutdown.h"
 #include "ottla/check.h"
 #include "ottla/settings.h"
 
@@ -63,6 +65,9 @@ int32_t configured_min_isr(const ElectionView& view, const metadata::Topic& topi
 namespace {
 
 using metadata::kLeaderUnchanged;
+
+/// A replica that has shut down copies nothing more, so the leader only has to report whether it has the records.
+constexpr Duration kMaxWaitForReport = std::chrono::seconds(1);
 
 bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
@@ -359,18 +364,30 @@ Cause cause_of_move(const ElectionView& view,
 }
 
 /// Whether the next leader has every record that the current one has acknowledged. If nobody can lead now, the next
-/// leader is the first to return, so all that still fetch need them.
-bool keeps_records(const ElectionView& view,
-                   const metadata::Partition& partition,
+/// leader is the first to return, so all that can be elected need them, also those that are down.
+bool keeps_records(const metadata::Partition& partition,
                    const Outcome& outcome,
                    const std::vector<BrokerId>& successors) {
     if (outcome.target.leader != kNoBroker) return holds(successors, outcome.target.leader);
     const auto has_records = [&](BrokerId one) {
-        return one == partition.leader || !is_running(view, partition, one) ||
-               holds(successors, one);
+        return one == partition.leader || holds(successors, one);
     };
     return std::ranges::all_of(partition.isr, has_records) &&
            std::ranges::all_of(partition.eligible, has_records);
+}
+
+/// How long a move that cannot be dropped waits for a successor.
+Duration timeout_of_move(const ElectionView& view,
+                         const metadata::Partition& partition,
+                         const Outcome& outcome,
+                         Cause cause) {
+    const auto may_catch_up = [&](BrokerId one) {
+        return one != partition.leader && !metadata::has_shut_down(view.image, one);
+    };
+    const bool awaits_replica = outcome.target.leader != kNoBroker ||
+                                std::ranges::any_of(partition.isr, may_catch_up) ||
+                                std::ranges::any_of(partition.eligible, may_catch_up);
+    return awaits_replica ? handover_timeout(cause) : kMaxWaitForReport;
 }
 
 HandoverProgress handover_progress(const ElectionView& view,
@@ -402,7 +419,7 @@ PartitionChange change_partition(const ElectionView& view,
     change.cause = cause_of_move(view, partition, wanted);
     const HandoverProgress progress = handover_progress(view, partition.leader, goal);
     if (!progress.takes_part || view.faults.planted("elect-before-handover") ||
-        keeps_records(view, partition, wanted, progress.successors))
+        keeps_records(partition, wanted, progress.successors))
         return carry_out(wanted);
     if (progress.accepts_any) {
         const Outcome other = outcome_of(view, topic, partition, goal, &progress.successors);
@@ -413,7 +430,8 @@ PartitionChange change_partition(const ElectionView& view,
     // The topic's owner has accepted what an unclean election loses.
     const bool goes_on =
         is_mandatory(change.cause) || wanted.target.recovery_state > goal.leader_recovery_state;
-    change.is_forced = goes_on && progress.time_announced >= handover_timeout(change.cause);
+    change.is_forced = goes_on && progress.time_announced >=
+                                      timeout_of_move(view, partition, wanted, change.cause);
     if (change.is_forced) return carry_out(wanted);
 
     change.leader = wanted.target.leader;

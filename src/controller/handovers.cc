@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/handovers.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -159,8 +160,13 @@ private:
         // Since an older report, a replica may have lost records and rejoined the ISR.
         if (handover.phase == Phase::announced && report != reports_.end() &&
             handover.partition_epoch == partition.state.partition_epoch) {
-            for (const int32_t one : report->second->successors)
-                progress.successors.emplace_back(one);
+            for (const int32_t id : report->second->successors) {
+                // Below min ISR the leader assumes of every follower that it has what is committed.
+                const BrokerId one{id};
+                if (partition.state.in_isr(one) ||
+                    std::ranges::count(partition.state.eligible, one) > 0)
+                    progress.successors.push_back(one);
+            }
         }
         return progress;
     }

@@ -3,11 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
 
 #include "base/settings/replication.h"
+#include "metadata/shutdown.h"
 #include "node/listeners/listener_checks.h"
 #include "node/listeners/protection.h"
 #include "node/membership/handover_relay.h"
@@ -16,6 +18,25 @@
 #include "shard/metadata_view.h"
 
 namespace ottla::node {
+namespace {
+
+/// Whether another broker is live, or may come back in a moment and then lead one of this broker's partitions.
+bool may_have_successor(const metadata::MetadataImage& image, BrokerId self) {
+    const auto is_other = [self](const metadata::Broker* one) { return one->id != self; };
+    if (std::ranges::any_of(image.live_brokers(), is_other)) return true;
+    const auto may_return = [&](BrokerId one) {
+        return one != self && !metadata::has_shut_down(image, one);
+    };
+    for (const auto& [id, topic] : image.topics_by_id) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition->leader == self && std::ranges::any_of(partition->eligible, may_return))
+                return true;
+        }
+    }
+    return false;
+}
+
+}  // namespace
 
 Node::Node(broker::NodeFacts& facts,
            QuorumSetup setup,
@@ -157,6 +178,8 @@ Task<> Node::hand_over() {
     // and Apache Kafka's has none.
     constexpr Duration kLimit = std::chrono::seconds(20);
     if (!facts_.settings.flag(setting::kControlledShutdownEnable)) co_return;
+    const metadata::ImagePtr image = quorum_.image();
+    if (!image || !may_have_successor(*image, facts_.id)) co_return;
     const bool has_timed_out = co_await membership_.hand_over(kLimit);
     if (!has_timed_out) co_return;
     lifecycle_.log().write(LogLevel::warning,

@@ -72,8 +72,10 @@ std::optional<HandoverReport> HandoverHolds::report(const Key& key,
     }
     HandoverReport report{.id = hold.id};
     for (const ReplicaSet::Observed& follower : replicas.observe()) {
-        // A member of the ISR has what is committed, even if it has not fetched in this epoch yet.
-        const Offset committed = follower.is_in_sync ? replicas.high_watermark() : kNoOffset;
+        // A member of the ISR has what is committed, even if it has not fetched in this epoch yet. So has an
+        // eligible leader replica, and the controller ignores the followers that are neither.
+        const bool may_be_elected = follower.is_in_sync || !replicas.has_enough_in_sync();
+        const Offset committed = may_be_elected ? replicas.high_watermark() : kNoOffset;
         if (std::max(follower.end, committed) >= *hold.end)
             report.successors.push_back(follower.id.value());
     }

@@ -7,6 +7,7 @@ It covers node/membership/handover_relay.
 import contextlib
 import itertools
 import re
+import signal
 import threading
 import time
 import unittest
@@ -179,6 +180,63 @@ class Handover(unittest.TestCase):
         self.assertIn("the handover of 1 partition(s) (cause: shutdown, first: t-0) failed", logs)
         self.assertNotIn("controlled shutdown timed out", logs)
         wait_until(lambda: self.partitions()[0]["leader"] == 2)
+
+
+class LastFollower(unittest.TestCase):
+    """Brokers 2 and 3 have the partition. Node 1 is only the controller, so the leader can be the last live broker."""
+
+    def setUp(self):
+        self.cluster = LocalCluster(1)
+        (self.controller,) = self.cluster.nodes
+        listener = f"listeners=CONTROLLER://127.0.0.1:{self.controller.port + 1}"
+        self.controller.overrides += ["process.roles=controller", listener, "broker.session.timeout.ms=2000"]
+        self.enterContext(self.cluster)
+        self.leader, self.follower = self.cluster.join(), self.cluster.join()
+        create_on(self.leader, "t", [2, 3], min_isr=2)
+        wait_until(lambda: self.produce(b"first", acks=-1) == 0)
+
+    def produce(self, value, acks=1):
+        with contextlib.closing(Wire(self.leader.port)) as wire:
+            return wire.produce("t", batch([value], timestamp=int(time.time() * 1000)), acks=acks)[0]
+
+    def fence_follower(self):
+        self.follower.process.send_signal(signal.SIGSTOP)
+        self.controller.wait_for_log("broker 3 was fenced")
+
+    def failures(self):
+        return total([self.controller], "ottla_handover_failures_total")
+
+    def test_the_leader_waits_for_an_eligible_replica_that_comes_back(self):
+        self.fence_follower()
+        # The fetch that was open takes the first of them along.
+        for value in (b"second", b"third"):
+            self.assertEqual(self.produce(value), 0)
+        self.leader.process.send_signal(signal.SIGTERM)
+        self.controller.wait_for_log("broker 2 is in controlled shutdown")
+        self.follower.process.send_signal(signal.SIGCONT)
+        self.leader.process.wait(30)
+        self.assertEqual(self.failures(), 0)
+        self.leader.start()
+        with contextlib.closing(Wire(self.follower.port)) as wire:
+            wait_until(lambda: b"third" in (wire.fetch("t", 0, 2)[2] or b""))
+
+    def test_an_eligible_replica_that_stays_away_counts_as_a_failure(self):
+        self.fence_follower()
+        self.assertEqual(self.produce(b"second"), 0)
+        self.leader.stop()
+        self.controller.wait_for_log("the handover of 1 partition(s) (cause: shutdown, first: t-0) failed")
+        self.assertEqual(self.failures(), 1)
+
+    def test_an_eligible_replica_that_has_every_record_is_no_failure(self):
+        self.fence_follower()
+        self.leader.stop()
+        self.assertEqual(self.failures(), 0)
+
+    def test_the_stop_of_a_whole_cluster_is_no_failure(self):
+        other = self.cluster.join()
+        for node in (self.leader, self.follower, other):
+            node.stop()
+        self.assertEqual(self.failures(), 0)
 
 
 if __name__ == "__main__":

@@ -425,7 +425,7 @@ bool Membership::reaches_active_controller() const {
 }
 
 Task<bool> Membership::hand_over(Duration limit) {
-    if (epoch_.value() < 0 || !live_ || alone_) co_return false;
+    if (epoch_.value() < 0 || !live_) co_return false;
     leaving_ = true;
     beat_now();
     const Instant began = ports_.runtime.now();

@@ -228,6 +228,71 @@ TEST_F(HandoversTest, AnotherBrokersFailureDoesNotReplaceAStoppingLeader) {
     EXPECT_EQ(partition("t", 0).isr, (std::vector{BrokerId{1}, BrokerId{2}}));
 }
 
+/// Broker 3 is down, and both partitions need brokers 1 and 2 for their min ISR.
+class LastFollowerTest : public HandoversTest {
+protected:
+    void SetUp() override {
+        HandoversTest::SetUp();
+        apply({protocol::FeatureLevelRecord{std::string(metadata::kEligibleReplicasVersion), 1},
+               protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), "t",
+                                      "min.insync.replicas", "2"}});
+        commit(beat(3, epoch_of(3), /*fence=*/true));
+        is_stopping = true;
+    }
+};
+
+TEST_F(LastFollowerTest, AShutdownWaitsForAFollowerThatIsFencedMeanwhile) {
+    announce();
+    commit(beat(2, epoch_of(2), /*fence=*/true));
+    pass(2s);
+    const int64_t id = announce();
+    commit(beat(2, epoch_of(2)));
+    heartbeat();
+    EXPECT_EQ(leader(), 1);
+    heartbeat({{id, {2}}});
+    EXPECT_EQ(leader(), 2);
+    EXPECT_EQ(count(ElectionOutcome::forced, Cause::shutdown), 0U);
+}
+
+TEST_F(LastFollowerTest, AnEligibleReplicaThatStaysAwayIsAFailureUnlessItHasTheRecords) {
+    commit(beat(2, epoch_of(2), /*fence=*/true));
+    heartbeat({{announce(), {2, 3}}});
+    EXPECT_EQ(leader(), -1);
+    pass(4900ms);
+    heartbeat();
+    EXPECT_EQ(leader(1), 1);
+    pass(100ms);
+    EXPECT_FALSE(heartbeat().is_pending);
+    EXPECT_EQ(count(ElectionOutcome::forced, Cause::shutdown), 1U);
+    EXPECT_EQ(partition("t", 1).eligible, (std::vector{BrokerId{2}, BrokerId{1}}));
+}
+
+TEST_F(LastFollowerTest, AnEligibleReplicaThatHasShutDownIsNotAwaited) {
+    commit(beat(2, epoch_of(2), false, /*shut_down=*/true));
+    heartbeat({{announce(), {2}}});
+    EXPECT_EQ(leader(), -1);
+    pass(1s);
+    EXPECT_FALSE(heartbeat().is_pending);
+    EXPECT_EQ(count(ElectionOutcome::forced, Cause::shutdown), 1U);
+}
+
+TEST_F(LastFollowerTest, AnUncleanElectionDoesNotTrustTheReport) {
+    commit(beat(2, epoch_of(2), /*fence=*/true));
+    commit(beat(3, epoch_of(3)));
+    apply({protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), "t",
+                                  "unclean.leader.election.enable", "true"}});
+    heartbeat({{announce(), {2, 3}}});
+    EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(HandoversTest, AnOnlyReplicaStopsAtOnce) {
+    create(assigned("single", {{0, {1}}}));
+    is_stopping = true;
+    heartbeat();
+    EXPECT_EQ(partition("single", 0).leader, kNoBroker);
+    EXPECT_EQ(count(ElectionOutcome::forced, Cause::shutdown), 0U);
+}
+
 TEST_F(HandoversTest, AFenceDoesNotWaitForAHandover) {
     reassign({{2, 3}});
     announce();

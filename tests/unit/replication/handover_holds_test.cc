@@ -15,14 +15,15 @@ protected:
 
     HandoverHoldsTest() { holds.update({.last_id = kId, .partitions = {{kId, key.first, 0, 7}}}); }
 
-    void lead(int32_t epoch, int64_t high_watermark) {
+    void lead(int32_t epoch, int64_t high_watermark, int32_t min_isr = 1) {
         const std::vector all{BrokerId{1}, BrokerId{2}, BrokerId{3}};
         const Leadership leadership{.leader = all[0],
                                     .epoch = LeaderEpoch{epoch},
                                     .partition_epoch = epoch,
                                     .replicas = all,
                                     .in_sync_replicas = {all[0], all[1]}};
-        replicas.lead(leadership, 1, {Offset{10}, Offset{10}, Offset{high_watermark}}, Instant{});
+        replicas.lead(leadership, min_isr, {Offset{10}, Offset{10}, Offset{high_watermark}},
+                      Instant{});
     }
     std::vector<int32_t> successors(int64_t log_end) {
         const auto report = holds.report(key, replicas, Offset{log_end}, Instant{});
@@ -45,6 +46,11 @@ TEST_F(HandoverHoldsTest, ItReportsOnlyInTheEpochOfTheHandoverAndNeedsNoFetchFor
     EXPECT_TRUE(successors(10).empty());
     lead(7, 10);
     EXPECT_EQ(successors(10), std::vector{2});
+}
+
+TEST_F(HandoverHoldsTest, BelowMinIsrAFollowerThatIsDownMayHaveWhatIsCommitted) {
+    lead(7, 10, /*min_isr=*/3);
+    EXPECT_EQ(successors(10), (std::vector{2, 3}));
 }
 
 TEST_F(HandoverHoldsTest, RecordsWithAcks0AreAwaitedForABoundedTime) {
