@@ -58,6 +58,16 @@ def after_timeouts(lines):
     return set(lines)
 
 
+def without_repeated_marker(found, wanted):
+    """The timeout's abort can meet the return of the preferred leader. As in Kafka, its marker is then sent again."""
+    for text in (one for one in wanted if one.startswith("partition expiring ")):
+        *words, stable, end = text.split()
+        if stable == end:
+            repeated = " ".join([*words, *[str(int(end) + 1)] * 2])
+            found = {text if one == repeated else one for one in found}
+    return found
+
+
 class Release:
     """One subclass for each folder is made below."""
 
@@ -75,7 +85,8 @@ class Release:
 class Data(Release):
     def expect_contents(self, cluster, expected, read=subjects.read):
         def compare():
-            wanted, found = after_timeouts(expected), set(read(cluster))
+            wanted = after_timeouts(expected)
+            found = without_repeated_marker(set(read(cluster)), wanted)
             report = [f"missing: {text}" for text in wanted - found] + [f"extra: {text}" for text in found - wanted]
             expect(not report, "\n".join(sorted(report)))
             return wanted
