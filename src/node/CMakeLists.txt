@@ -16,6 +16,6 @@ ottla_module(node PROTOCOL COLD
     UNIT membership/handover_relay.cc membership/slow_disk_watch.cc
     UNIT partitions/folder_copy.cc partitions/pending_space.cc partitions/trash.cc partitions/trash_mover.cc
     UNIT listeners/certificates.cc listeners/store_health.cc listeners/store_reader.cc listeners/store_state.cc
-        listeners/tls_use.cc
+        listeners/tls_use.cc listeners/login_probe.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/listener_checks.cc
         listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc)

@@ -34,6 +34,18 @@ public:
     /// One for each issuer, from its newest list. A list without a next update never expires.
     [[nodiscard]] std::vector<Expiry> expiries() const;
 
+    struct Loss {
+        std::string issuer;
+        WallTime next_update;
+        std::string pem;
+        /// `next` has a list of the issuer, but an older one.
+        bool is_rolled_back = false;
+        /// It names a certificate that `next` does not.
+        bool undoes_revocation = false;
+    };
+    /// The lists for which `next` has none of the same issuer that is at least as new.
+    [[nodiscard]] std::vector<Loss> losses_in(const RevocationLists& next) const;
+
 private:
     std::vector<Crl> lists_;
 };

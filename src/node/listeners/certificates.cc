@@ -144,11 +144,19 @@ Task<> Certificates::start(Settings settings) {
 
 void Certificates::on_joined() {
     has_joined_ = true;
-    for (const WatchedPtr& one : watched_)
+    for (const WatchedPtr& one : watched_) {
         one->use.login.first_certificates = one->state->in_use.own.certificates;
+        const bool reaches_nodes = one->use.kind == TlsUse::Kind::listener && one->use.connecting &&
+                                   (services_.node.is_broker || one->use.login.exists());
+        if (reaches_nodes && renewal_ != nullptr && !background_.is_stopped())
+            probes_.emplace_back(services_, one->use);
+    }
 }
 
-Task<> Certificates::stop() { return background_.close(); }
+Task<> Certificates::stop() {
+    co_await background_.close();
+    for (LoginProbe& probe : probes_) co_await probe.stop();
+}
 
 void Certificates::settings_changed(const Settings& settings) {
     settings_ = settings;
@@ -210,8 +218,9 @@ bool Certificates::is_alone() const {
 Task<> Certificates::reload(WatchedPtr watched) {
     Runtime& runtime = services_.ports.runtime;
     const Settings& settings = watched->own_settings ? *watched->own_settings : settings_;
-    const StoreInput input =
+    StoreInput input =
         co_await watched->reader->read(settings, std::string(watched->use.listener()));
+    input.requires_crl = sources_.requires_crl;
     const StoreStatePtr before = watched->state;
     TlsUse use = watched->use;
     use.login.is_alone = is_alone();
@@ -220,9 +229,13 @@ Task<> Certificates::reload(WatchedPtr watched) {
     };
     const StoreStatePtr state = co_await run_on_worker(runtime, next);
     watched->state = state;
-    const bool has_failed = !state->errors.empty() || !state->rejections.empty();
+    const bool has_failed =
+        !state->errors.empty() || !state->rejections.empty() || !state->unread_crl.empty();
     watched->failed_reloads = has_failed ? watched->failed_reloads + 1 : 0;
     if (state == before || state->reloaded.empty()) co_return;
+    if (use.kind == TlsUse::Kind::listener && use.connecting) {
+        for (LoginProbe& probe : probes_) probe.on_reload();
+    }
     services_.log.write(LogLevel::info, fmt::format("{}: reloaded the TLS {}", watched->use.owner(),
                                                     fmt::join(state->reloaded, " and ")));
 }
@@ -263,17 +276,14 @@ std::vector<health::Condition> Certificates::conditions() {
         const bool has_failed = one->failed_reloads >= kFailuresBeforeReport;
         add_new(store_conditions(one->use, *one->state, sources_.requires_crl, now));
         if (has_failed) add_new(reload_conditions(one->use, *one->state));
+        const security::Authorizer* const authorizer = services_.metadata.access().authorizer();
+        if (authorizer != nullptr && one->use.warns_of_login && !is_alone()) {
+            if (auto denied = judge_node_rights(one->use, *one->state, *authorizer))
+                add_new({*std::move(denied)});
+        }
         publish(one->use, one->state.get(), has_failed);
     }
-    for (const StoreReader& reader : readers_) {
-        for (const auto& [name, why] : reader.failures()) {
-            add_new({health::certificate_condition(
-                health::Verdict::good,
-                fmt::format("{} keeps its last value, because its file cannot be used: {}", name,
-                            why),
-                "let the node read the file, or it misses the next renewal")});
-        }
-    }
+    for (const LoginProbe& probe : probes_) add_new(probe.conditions());
     return found;
 }
 
@@ -320,8 +330,7 @@ void Certificates::publish(const TlsUse& use, const StoreState* state, bool has_
     set_gauge("ottla_certificate_lifetime_seconds", "Length of that certificate's validity period.",
               use, own != nullptr ? own->validity.lifetime_seconds() : 0);
     const bool is_invalid =
-        own != nullptr && (state->summary.is_revoked ||
-                           !node::can_serve(use, *state, services_.ports.runtime.wall_time()));
+        own != nullptr && node::is_invalid(use, *state, services_.ports.runtime.wall_time());
     set_gauge("ottla_certificate_invalid",
               "1 while that certificate is expired, revoked or not valid yet.", use,
               is_invalid ? 1 : 0);

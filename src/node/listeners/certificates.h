@@ -6,6 +6,7 @@
 //   store_reader.h   the files
 //   store_state.h    what is taken; security/renewal.h has the judgement
 //   store_health.h   what is reported
+//   login_probe.h    whether the other nodes accept the result
 //
 // It runs on shard 0. Without TLS it does nothing.
 #pragma once
@@ -16,6 +17,7 @@
 
 #include "base/background.h"
 #include "contracts/node_view.h"
+#include "node/listeners/login_probe.h"
 #include "node/listeners/store_reader.h"
 #include "ottla/metrics.h"
 #include "shard/metadata_view.h"
@@ -89,6 +91,7 @@ private:
     /// The first is for the listeners.
     std::list<StoreReader> readers_;
     std::vector<WatchedPtr> watched_;
+    std::list<LoginProbe> probes_;
     /// The logins in the metadata, by mirror.
     std::map<std::string, std::string> stored_logins_;
     std::map<std::string, Gauge*> gauges_;

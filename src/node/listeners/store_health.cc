@@ -72,9 +72,41 @@ void add_crl_conditions(const StoreState& state,
         "add their CRLs to ssl.crl.location or to the trust store"));
 }
 
+void add_unused_crl_conditions(const TlsUse& use,
+                               const StoreState& state,
+                               WallTime now,
+                               std::vector<health::Condition>& found) {
+    if (!state.unread_crl.empty()) {
+        found.push_back(certificate_condition(
+            Verdict::weak,
+            fmt::format("{} rejects every peer's certificate until it can read a CRL: {}",
+                        use.owner(), state.unread_crl),
+            "restore that file with a current CRL, or change the setting"));
+    }
+    for (const auto& [issuer, next_update] : state.undone_expiries) {
+        if (now > next_update) continue;
+        found.push_back(certificate_condition(
+            Verdict::good,
+            fmt::format("the CRL of {} was removed or replaced by an older one, so certificates "
+                        "that it had revoked are accepted again",
+                        in_quotes(issuer)),
+            "give the node the CA's current CRL"));
+    }
+    if (state.has_misplaced_crl) {
+        found.push_back(certificate_condition(
+            Verdict::good,
+            fmt::format("the key store of {} has a CRL, which does not apply there", use.owner()),
+            "move it to the trust store or to a file in ssl.crl.location"));
+    }
+}
+
+bool requires_client_certificate(const TlsUse& use) {
+    return use.serving && use.serving->client_certificate == ClientCertificate::required;
+}
+
 bool requires_expired_issuer(const TlsUse& use, const StoreState& state, WallTime now) {
-    return use.serving && use.serving->client_certificate == ClientCertificate::required &&
-           state.summary.trusted_until && now > *state.summary.trusted_until;
+    return requires_client_certificate(use) && state.summary.trusted_until &&
+           now > *state.summary.trusted_until;
 }
 
 }  // namespace
@@ -87,6 +119,7 @@ std::vector<health::Condition> store_conditions(const TlsUse& use,
     if (use.shows_certificate() && state.summary.own) add_own_conditions(use, state, now, found);
     if (use.verifies_peers() && (requires_crl || !state.crl_expiries.empty()))
         add_crl_conditions(state, now, found);
+    if (use.verifies_peers()) add_unused_crl_conditions(use, state, now, found);
     if (requires_expired_issuer(use, state, now)) {
         found.push_back(certificate_condition(
             Verdict::weak,
@@ -113,7 +146,39 @@ std::vector<health::Condition> reload_conditions(const TlsUse& use, const StoreS
 }
 
 bool can_serve(const TlsUse& use, const StoreState& state, WallTime now) {
-    return !state.is_out_of_date(now) && !requires_expired_issuer(use, state, now);
+    return !state.is_out_of_date(now) && !requires_expired_issuer(use, state, now) &&
+           (state.unread_crl.empty() || !requires_client_certificate(use));
+}
+
+bool is_invalid(const TlsUse& use, const StoreState& state, WallTime now) {
+    // Clients may have a later edition of the root, but nodes have this trust store.
+    const auto& root = state.summary.root;
+    return state.summary.is_revoked || !can_serve(use, state, now) ||
+           (use.login.exists() && root && now > root->validity.until);
+}
+
+std::optional<health::Condition> judge_node_rights(const TlsUse& use,
+                                                   const StoreState& state,
+                                                   const security::Authorizer& authorizer) {
+    const security::NodeLogin& login = use.login;
+    if (!login.super_users || !state.summary.own || login.first_certificates.empty() ||
+        security::have_same_subject(state.in_use.own.certificates, login.first_certificates))
+        return std::nullopt;
+    const std::string& subject = state.summary.own->subject;
+    const Result<std::string> name = login.principals.apply(subject);
+    const std::string principal = "User:" + name.value_or("");
+    // An ACL may be limited to the node's address.
+    const std::string host = login.hosts.empty() ? "" : login.hosts.front();
+    if (name && authorizer.allows({principal, host}, security::Operation::cluster_action,
+                                  security::ResourceType::cluster, security::kCluster))
+        return std::nullopt;
+    return certificate_condition(
+        Verdict::weak,
+        fmt::format("this node now logs in as {}, which is not in its super.users and has no ACL "
+                    "for ClusterAction, so other nodes may deny its next connections",
+                    in_quotes(subject)),
+        "before you restart any node, allow that user all operations on the cluster, or put the "
+        "old certificate back");
 }
 
 }  // namespace ottla::node

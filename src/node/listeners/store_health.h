@@ -6,6 +6,7 @@
 
 #include "health/node.h"
 #include "node/listeners/store_state.h"
+#include "security/authorizer.h"
 
 namespace ottla::node {
 
@@ -18,5 +19,11 @@ std::vector<health::Condition> store_conditions(const TlsUse& use,
 std::vector<health::Condition> reload_conditions(const TlsUse& use, const StoreState& state);
 /// Whether any client can complete a handshake with a listener.
 bool can_serve(const TlsUse& use, const StoreState& state, WallTime now);
+/// Whether clients or nodes reject the certificate, or the listener rejects all of them.
+bool is_invalid(const TlsUse& use, const StoreState& state, WallTime now);
+/// For a node that has changed its subject to one without the right to ClusterAction.
+std::optional<health::Condition> judge_node_rights(const TlsUse& use,
+                                                   const StoreState& state,
+                                                   const security::Authorizer& authorizer);
 
 }  // namespace ottla::node

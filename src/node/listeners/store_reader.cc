@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/listener_settings.h"
 #include "config/tls_settings.h"
 #include "storage/segment/atomic_file.h"
 
@@ -51,12 +52,21 @@ Task<> StoreReader::refresh() {
     failures_ = std::move(failures);
 }
 
+std::vector<std::string> StoreReader::failures(std::string_view listener) const {
+    std::vector<std::string> found;
+    for (const auto& [name, why] : failures_) {
+        if (!name.starts_with("listener.name.") || name.starts_with(listener_prefix(listener)))
+            found.push_back(name + ": " + why);
+    }
+    return found;
+}
+
 Task<StoreInput> StoreReader::read(Settings settings, std::string listener) const {
     for (const auto& [name, value] : values_) {
         // These settings take any text.
         (void)settings.set(name, value, Settings::Source::command_line);
     }
-    StoreInput input{std::move(settings)};
+    StoreInput input{.settings = std::move(settings), .provider_errors = failures(listener)};
     for (const std::string& path : broker::store_files(input.settings, listener)) {
         Result<Buffer> content = co_await storage::read_file(files_, path, kMaxStoreBytes);
         if (content) input.files.emplace(path, *std::move(content));

@@ -19,13 +19,13 @@ public:
 
     /// Computes the provided values again. One whose files cannot be read stays as it was.
     Task<> refresh();
-    /// Why, by the name of the setting.
-    [[nodiscard]] const std::map<std::string, std::string>& failures() const { return failures_; }
 
     /// Dynamic values in `settings` win over provided ones.
     Task<StoreInput> read(Settings settings, std::string listener) const;
 
 private:
+    /// Those of the last refresh that concern the listener.
+    [[nodiscard]] std::vector<std::string> failures(std::string_view listener) const;
     Task<Result<std::string>> resolve(const broker::ProvidedValue& value) const;
 
     FileSystem& files_;

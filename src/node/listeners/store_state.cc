@@ -6,8 +6,10 @@
 #include <algorithm>
 
 #include "base/listener_settings.h"
+#include "base/printable.h"
 #include "base/settings/tls.h"
 #include "config/tls_settings.h"
+#include "security/pem.h"
 #include "security/revocation.h"
 
 namespace ottla::node {
@@ -17,12 +19,16 @@ namespace {
 using security::RevocationLists;
 using security::TlsStores;
 
+/// A trust store without a certificate. An empty one would mean the system's.
+constexpr std::string_view kTrustNobody = "\n";
+
 size_t fingerprint_of(const TlsUse& use, const StoreInput& input) {
     std::string parts;
     for (const TextKey key : broker::kStoreSettings)
         parts += listener_text(input.settings, use.listener(), key).value_or("") + '\0';
     for (const auto& [path, content] : input.files)
         parts += fmt::format("{}={} ", path, std::hash<std::string_view>()(content.text()));
+    for (const std::string& why : input.provider_errors) parts += why;
     return std::hash<std::string>()(parts);
 }
 
@@ -75,12 +81,76 @@ broker::ReadStores read_usable_stores(const TlsUse& use,
     return read;
 }
 
+void read_crl_files(const TlsUse& use, const StoreInput& input, StoreState& state) {
+    std::map<std::string, std::string> last = std::exchange(state.crl_files, {});
+    state.offered.crls.clear();
+    state.unread_crl.clear();
+    const auto paths = listener_text(input.settings, use.listener(), setting::kSslCrlLocation);
+    for (const std::string& path : split_list(paths.value_or(""))) {
+        Result<std::string> lists = fail(ErrorCode::invalid_config, "the file cannot be read");
+        if (const auto file = input.files.find(path); file != input.files.end())
+            lists = security::read_crls(file->second.text());
+        if (lists) {
+            last[path] = *std::move(lists);
+        } else if (std::string why = fmt::format("{}={}: {}", setting::kSslCrlLocation.name, path,
+                                                 lists.error().detail);
+                   last.contains(path) || !use.verifies_peers()) {
+            state.errors.push_back(std::move(why));
+        } else {
+            state.unread_crl = std::move(why);
+        }
+        if (last.contains(path)) state.offered.crls += state.crl_files[path] = last[path];
+    }
+}
+
+/// A CRL that is removed or rolled back gets a warning, because that is also how an operator undoes a
+/// mistake. Where CRLs are required, the last one and those of trusted CAs cannot be removed.
+void follow_lost_crls(const TlsStores& previous, bool requires_crl, StoreState& state) {
+    const std::string former = std::exchange(state.undone_crls, {}) + previous.all_crls();
+    state.undone_expiries.clear();
+    TlsStores& offered = state.offered;
+    if (former == offered.all_crls()) return;
+    const auto next = crls_of(offered);
+    const std::set<std::string> uncovered =
+        security::summarize_stores(offered.own.certificates, offered.trust.certificates, *next)
+            .without_crl;
+    const bool has_same_cas = previous.trust.certificates == offered.trust.certificates;
+    for (const RevocationLists::Loss& loss : RevocationLists(former).losses_in(*next)) {
+        const bool is_needed = loss.undoes_revocation && uncovered.contains(loss.issuer);
+        if (requires_crl && !loss.is_rolled_back && (is_needed || next->empty())) {
+            offered.crls += loss.pem;
+            state.errors.push_back(fmt::format(
+                "the CRL of {} is gone, but KAFKA_OPTS has -Dcom.sun.net.ssl.checkRevocation=true",
+                in_quotes(loss.issuer)));
+        } else if (state.fingerprint && loss.undoes_revocation &&
+                   (loss.is_rolled_back || is_needed || has_same_cas)) {
+            state.undone_crls += loss.pem;
+            state.undone_expiries.emplace_back(loss.issuer, loss.next_update);
+        }
+    }
+}
+
+bool has_misplaced_crl(const TlsUse& use, const StoreInput& input, const std::string& crls) {
+    const auto text = [&](TextKey key) {
+        return listener_text(input.settings, use.listener(), key).value_or("");
+    };
+    std::string store = text(setting::kSslKeystoreCertificateChain);
+    if (const auto file = input.files.find(text(setting::kSslKeystoreLocation));
+        file != input.files.end())
+        store += file->second.text();
+    const auto blocks = security::pem_blocks(store, "CRL");
+    return blocks && std::ranges::any_of(*blocks, [&crls](const security::PemBlock& block) {
+               return !crls.contains(security::to_pem(block));
+           });
+}
+
 void read_offer(const TlsUse& use,
                 const StoreInput& input,
                 KeyRenewal& renewal,
                 StoreState& state) {
     broker::ReadStores read = read_usable_stores(use, state.in_use, input, &renewal);
-    state.errors.clear();
+    const TlsStores previous = state.offered;
+    state.errors = input.provider_errors;
     const auto take = [&state](auto& part, auto& into) {
         if (part) {
             into = *std::move(part);
@@ -89,8 +159,17 @@ void read_offer(const TlsUse& use,
         }
     };
     take(read.own, state.offered.own);
-    take(read.trust, state.offered.trust);
-    take(read.crls, state.offered.crls);
+    read_crl_files(use, input, state);
+    state.has_read_trust_store = state.has_read_trust_store || read.trust.has_value();
+    if (!state.has_read_trust_store && input.requires_crl && state.crl_files.empty() &&
+        use.verifies_peers()) {
+        // The trust store in the configuration file may lack revocations of the dynamic one.
+        state.unread_crl = read.trust.error().detail;
+    } else {
+        take(read.trust, state.offered.trust);
+    }
+    follow_lost_crls(previous, input.requires_crl, state);
+    state.has_misplaced_crl = has_misplaced_crl(use, input, state.offered.all_crls());
     state.crls.reset();
 }
 
@@ -155,9 +234,8 @@ TlsProfile with_stores(const TlsProfile& profile, const TlsStores& stores) {
 
 StoreStatePtr first_state(const TlsUse& use) {
     const TlsProfile& profile = use.first_profile();
-    // The profile does not say where its CRLs are from, so they stay until both sources were read.
-    const TlsStores stores{
-        {profile.certificates, profile.key}, {profile.trusted, profile.crls}, profile.crls};
+    // The profile does not say where its CRLs are from, so all stay until the trust store was read.
+    const TlsStores stores{{profile.certificates, profile.key}, {profile.trusted, profile.crls}};
     StoreState state{.in_use = stores, .offered = stores};
     describe_stores(use, state);
     return std::make_shared<const StoreState>(std::move(state));
@@ -174,8 +252,8 @@ StoreStatePtr reload_stores(const TlsUse& use,
     // A refusal can end with time, when one certificate expires or the other becomes valid.
     if (is_read && before->rejections.empty()) return before;
     StoreState state = *before;
-    state.fingerprint = fingerprint;
     if (!is_read) read_offer(use, input, renewal, state);
+    state.fingerprint = fingerprint;
 
     security::Renewal verdict =
         may_refuse ? judge_offer(use, state, now) : security::Renewal{state.offered};
@@ -184,11 +262,13 @@ StoreStatePtr reload_stores(const TlsUse& use,
     for (const std::string& why : {verdict.key_error, verdict.trust_error}) {
         if (!why.empty()) state.rejections.push_back(why);
     }
-    if (verdict.stores != state.in_use) {
+    if (verdict.stores != state.in_use || state.unread_crl != before->unread_crl) {
+        TlsStores effective = verdict.stores;
+        if (!state.unread_crl.empty()) effective.trust.certificates = kTrustNobody;
         Status renewed;
         for (const TlsProfilePtr& known : {use.serving, use.connecting}) {
             if (known && renewed)
-                renewed = renewal.renew_keys(known, with_stores(*known, verdict.stores));
+                renewed = renewal.renew_keys(known, with_stores(*known, effective));
         }
         if (renewed) {
             state.reloaded =

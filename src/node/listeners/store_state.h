@@ -3,8 +3,9 @@
 // never changed, so a worker thread can compute the next one while the shard reads it. The functions
 // here do no I/O, but they parse keys and CRLs, which takes too long for a shard.
 //
-// Invariant: the key store, the trust store and the CRL files are independent. One that is unreadable
-// or refused keeps its last content, and does not hold back the others.
+// Invariant: the key store, the trust store and each CRL file are independent. One that is unreadable
+// or refused keeps its last content, and does not hold back the others. While a CRL file has never been
+// read, no peer is trusted.
 #pragma once
 
 #include <map>
@@ -29,6 +30,17 @@ struct StoreState {
     std::optional<size_t> fingerprint{};
     /// Why a store cannot be used, a sentence each.
     std::vector<std::string> errors{};
+    /// The last readable content of each file in ssl.crl.location, as PEM.
+    std::map<std::string, std::string> crl_files{};
+    bool has_read_trust_store = false;
+    /// Why a file with CRLs has never been read; empty if all have.
+    std::string unread_crl{};
+    /// The CRLs whose revocations a later file has undone, as PEM.
+    std::string undone_crls{};
+    /// Their issuers, and when they expire.
+    std::vector<std::pair<std::string, WallTime>> undone_expiries{};
+    /// The key store has a CRL that is in no other file.
+    bool has_misplaced_crl = false;
     /// Why `offered` is not in use.
     std::vector<std::string> rejections{};
     /// The CRLs of both, while there are rejections to judge again.
@@ -53,6 +65,10 @@ struct StoreState {
 struct StoreInput {
     Settings settings;
     std::map<std::string, Buffer> files{};
+    /// Why values from config providers are the previous ones, a sentence each.
+    std::vector<std::string> provider_errors{};
+    /// See broker::KeySources.
+    bool requires_crl = false;
 
     [[nodiscard]] broker::KeyFiles key_files() const;
 };

@@ -229,6 +229,20 @@ def run_bad_files(checks, site, nodes, issuer, roots):
         suite.equal("last", records(site, nodes[0])[-1], "the last record")
 
 
+def run_differing_stores(checks, site, issuer, foreign_root):
+    put(site.store, issuer.issue().store)
+    nodes = site.nodes(3)
+    store = nodes[2].settings["ssl.keystore.location"] = put(site.folder / "own.pem", site.store.read_bytes())
+    trust = nodes[2].settings["ssl.truststore.location"] = put(site.folder / "own-trust.pem", site.trust.read_bytes())
+    with either.started(nodes), checks.check("health names a node that does not trust another's new CA"):
+        put(trust, site.roots.read_bytes())
+        put(store, foreign_root.issue().store)
+        suite.until(lambda: "new connections to node 1 fail" in site.health(nodes[0])[1], "the failed probe")
+        assert site.health(nodes[0])[0] == 1
+        put(site.trust, site.roots.read_bytes())
+        suite.until(lambda: site.health(nodes[0])[0] == 0, "good health")
+
+
 def is_cut_off(client):
     with contextlib.suppress(OSError):
         client.must("ApiVersions", 0)
@@ -370,6 +384,7 @@ def run(checks, folder):
                 agent.close()
                 run_bad_files(checks, site, nodes, issuer, roots)
         newest_first = roots[::-1]
+        run_differing_stores(checks, Site(f"{folder}/differing", newest_first, issuer), issuer, roots[0])
         run_expiry(checks, Site(f"{folder}/expiry", newest_first, issuer), issuer, roots)
         run_mirror(checks, Site(f"{folder}/mirror-of-vault", newest_first, issuer), issuer, roots[1])
         run_crls(checks, Site(f"{folder}/crls", newest_first, issuer), issuer, roots[1])

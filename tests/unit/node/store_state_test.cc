@@ -5,6 +5,7 @@
 
 #include "config/tls_settings.h"
 #include "node/listeners/store_health.h"
+#include "security/revocation.h"
 #include "tests/unit/security/authority.h"
 
 namespace ottla::node {
@@ -48,6 +49,13 @@ protected:
             all += one.text + '\n';
         return all;
     }
+    [[nodiscard]] bool accepts(const Holder& peer) const {
+        const security::RevocationLists crls(renewed.crls);
+        return security::verify_chain(peer.pem(), renewed.trusted, {.crls = &crls}).has_value();
+    }
+    void use_crl_files(const std::string& paths) {
+        EXPECT_TRUE(input.settings.set("ssl.crl.location", paths, Settings::Source::this_broker));
+    }
 
     Holder root{"root"};
     Holder node = root.issue({.until = 72});
@@ -75,6 +83,135 @@ TEST_F(WatchedStores, AStoreThatIsDamagedHoldsBackNoOther) {
     EXPECT_EQ(renewed.trusted, root.pem());
     EXPECT_EQ(renewed.crls, crl);
     EXPECT_EQ(reload_conditions(use, *state).size(), 2U);
+}
+
+TEST_F(WatchedStores, ACrlFileThatIsDamagedHoldsBackNoOther) {
+    const Holder first = root.issue();
+    const Holder second = root.issue();
+    use_crl_files("/crl,/other");
+    put("/other", root.crl({&first}));
+    reload();
+    put("/other", "");
+    put("/crl", root.crl({&second}));
+    reload();
+    EXPECT_FALSE(accepts(first));
+    EXPECT_FALSE(accepts(second));
+    EXPECT_TRUE(accepts(node));
+    EXPECT_EQ(reload_conditions(use, *state).size(), 1U);
+}
+
+TEST_F(WatchedStores, NoPeerIsTrustedUntilEachCrlFileWasRead) {
+    const Holder client = root.issue();
+    state = first_state(use);
+    use_crl_files("/gone");
+    reload();
+    EXPECT_FALSE(accepts(client));
+    EXPECT_TRUE(warnings(1).contains("until it can read a CRL: ssl.crl.location=/gone"));
+    EXPECT_TRUE(reload_conditions(use, *state).empty()) << "there is no previous one";
+    put("/gone", root.crl({}));
+    reload();
+    EXPECT_TRUE(accepts(client));
+    EXPECT_EQ(warnings(1), "");
+}
+
+TEST_F(WatchedStores, ARequiredCrlOutlastsItsTrustStore) {
+    const Holder client = root.issue();
+    input.requires_crl = true;
+    use_crl_files("");
+    put("/trust", root.pem() + root.crl({&client}));
+    reload();
+    const Holder other("other");
+    for (const std::string& rest : {other.pem(), other.pem() + other.crl({})}) {
+        put("/trust", root.pem() + rest);
+        reload();
+        EXPECT_FALSE(accepts(client));
+        EXPECT_EQ(renewed.trusted, root.pem() + other.pem());
+        EXPECT_EQ(reload_conditions(use, *state).size(), 1U);
+    }
+    put("/trust", root.pem() + root.crl({}, 10, 1));
+    reload();
+    EXPECT_TRUE(accepts(client));
+    EXPECT_TRUE(reload_conditions(use, *state).empty());
+}
+
+TEST_F(WatchedStores, NoPeerIsTrustedUntilTheTrustStoreWithRequiredCrlsWasRead) {
+    const Holder client = root.issue();
+    state = first_state(use);
+    input.requires_crl = true;
+    use_crl_files("");
+    input.files.erase("/trust");
+    reload();
+    EXPECT_FALSE(accepts(client));
+    put("/trust", root.pem() + root.crl({}));
+    reload();
+    EXPECT_TRUE(accepts(client));
+    input.files.erase("/trust");
+    reload();
+    EXPECT_TRUE(accepts(client));
+}
+
+TEST_F(WatchedStores, ARevocationCanBeUndoneWithAWarning) {
+    const Holder client = root.issue();
+    put("/crl", root.crl({&client}, 10, 1));
+    reload();
+    put("/crl", root.crl({}, 10, 0));
+    reload();
+    put_key(root.issue());
+    reload();
+    EXPECT_TRUE(accepts(client));
+    EXPECT_TRUE(warnings(2).contains("accepted again"));
+    put("/crl", root.crl({&client}, 10, 2));
+    reload();
+    EXPECT_EQ(warnings(2), "");
+    use_crl_files("");
+    reload();
+    EXPECT_TRUE(warnings(2).contains("accepted again"));
+    EXPECT_EQ(warnings(11), "");
+}
+
+TEST_F(WatchedStores, ACrlInTheKeyStoreGetsAWarning) {
+    const std::string crl = root.crl({});
+    put("/key", node.own().key + node.pem() + crl);
+    reload();
+    EXPECT_TRUE(warnings(1).contains("does not apply there"));
+    put("/crl", crl);
+    reload();
+    EXPECT_EQ(warnings(1), "");
+}
+
+TEST_F(WatchedStores, AProviderThatCannotReadItsFileFailsTheReload) {
+    input.provider_errors = {"ssl.keystore.key: no such file"};
+    reload();
+    EXPECT_EQ(reload_conditions(use, *state).size(), 1U);
+    input.provider_errors.clear();
+    reload();
+    EXPECT_TRUE(reload_conditions(use, *state).empty());
+}
+
+TEST_F(WatchedStores, ANewSubjectWithoutRightsIsReported) {
+    use.login.keeps_subject = false;
+    use.login.first_certificates = node.pem();
+    use.login.principals = security::PrincipalRules::parse("DEFAULT").value();
+    use.login.super_users.emplace();
+    const security::Authorizer strict({.super_users = {"User:CN=admin"}});
+    EXPECT_FALSE(judge_node_rights(use, *state, strict));
+    put_key(root.issue({.name = "other"}));
+    reload();
+    EXPECT_TRUE(judge_node_rights(use, *state, strict));
+    const security::Authorizer open({.super_users = {}, .allow_without_rules = true});
+    EXPECT_FALSE(judge_node_rights(use, *state, open));
+    put_key(root.issue({.name = "admin"}));
+    reload();
+    EXPECT_FALSE(judge_node_rights(use, *state, strict));
+}
+
+TEST_F(WatchedStores, AnExpiredRootMakesTheNodesCertificateInvalid) {
+    Holder brief("brief", 5);
+    put("/trust", root.pem() + brief.pem());
+    put_key(brief.issue());
+    reload();
+    EXPECT_FALSE(is_invalid(use, *state, at_hour(4)));
+    EXPECT_TRUE(is_invalid(use, *state, at_hour(6)));
 }
 
 TEST_F(WatchedStores, ARefusedFileIsJudgedAgainWithoutAChange) {

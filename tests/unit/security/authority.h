@@ -58,10 +58,11 @@ public:
     }
 
     [[nodiscard]] std::string crl_der(const std::vector<const Holder*>& revoked,
-                                      int64_t until = kPkiCentury) const {
+                                      int64_t until = kPkiCentury,
+                                      int64_t from = 0) const {
         const security::Crl list(X509_CRL_new());
         X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(certificate_.get()));
-        X509_CRL_set1_lastUpdate(list.get(), time_of(0).get());
+        X509_CRL_set1_lastUpdate(list.get(), time_of(from).get());
         X509_CRL_set1_nextUpdate(list.get(), time_of(until).get());
         for (const Holder* const one : revoked) {
             X509_REVOKED* const entry = X509_REVOKED_new();
@@ -73,8 +74,9 @@ public:
         return security::to_der(i2d_X509_CRL, list.get());
     }
     [[nodiscard]] std::string crl(const std::vector<const Holder*>& revoked,
-                                  int64_t until = kPkiCentury) const {
-        return security::to_pem({.label = "X509 CRL", .der = crl_der(revoked, until)});
+                                  int64_t until = kPkiCentury,
+                                  int64_t from = 0) const {
+        return security::to_pem({.label = "X509 CRL", .der = crl_der(revoked, until, from)});
     }
 
 private:
