@@ -178,8 +178,9 @@ Task<> Node::hand_over() {
     // and Apache Kafka's has none.
     constexpr Duration kLimit = std::chrono::seconds(20);
     if (!facts_.settings.flag(setting::kControlledShutdownEnable)) co_return;
-    const metadata::ImagePtr image = quorum_.image();
-    if (!image || !may_have_successor(*image, facts_.id)) co_return;
+    // A broker that has not registered may not have opened the metadata log either.
+    if (membership_.epoch().value() < 0) co_return;
+    if (!may_have_successor(*quorum_.image(), facts_.id)) co_return;
     const bool has_timed_out = co_await membership_.hand_over(kLimit);
     if (!has_timed_out) co_return;
     lifecycle_.log().write(LogLevel::warning,
