@@ -294,7 +294,7 @@ class LivingWithIt(TwoSites):
         wait_until(lambda: len(rows(self.west, "acl list")) == sum("cluster" not in one for one in grants))
         self.fail_over()
         for user in users:
-            do(self.west, f"acl remove --user {user}")
+            do(self.west, f"acl remove --user {user} --widen-access")
 
     def test_revoked_acls_stay_revoked_after_the_way_back(self):
         do(self.east, "topic create diverged")

@@ -186,6 +186,7 @@ Status RecoveryNode::restore(app::restore::RestoreOptions options, bool accepts_
 }
 
 void RecoveryNode::write(LogLevel /*level*/, std::string_view line) {
+    advises_recovery_ = advises_recovery_ || line.contains("run `ottla quorum recover` on it");
     machine_.world().trace(hash_of(line));
     machine_.world().note(fmt::format("{} log: {}", machine_.name(), line));
 }

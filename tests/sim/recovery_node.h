@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "app/restore/restore_node.h"
 #include "node/directories/quorum_recovery.h"
@@ -41,6 +42,8 @@ public:
     [[nodiscard]] Process& process() { return process_; }
     [[nodiscard]] bool is_running() const { return process_.is_running(); }
     [[nodiscard]] bool is_serving() const;
+    /// Whether it has told the operator, since the last call, to run `ottla quorum recover` on it.
+    bool take_recovery_advice() { return std::exchange(advises_recovery_, false); }
 
     [[nodiscard]] DiskCopy copy_disk(bool with_journals = false) const;
     /// Switches the node off, and leaves only the metadata of `copy` in `directory`.
@@ -62,6 +65,7 @@ private:
     SimBucket* bucket_ = nullptr;
     uint32_t shards_ = 1;
     bool is_supervised_ = false;
+    bool advises_recovery_ = false;
 };
 
 }  // namespace ottla::sim

@@ -106,6 +106,7 @@ private:
         int calm_seconds = 0;
         for (int i = 0; i < 120 && calm_seconds < 8; ++i) {
             wait(1s);
+            readmit_survivor();
             const bool all_serve = std::ranges::all_of(nodes_, &RecoveryNode::is_serving);
             calm_seconds = all_serve ? calm_seconds + 1 : 0;
         }
@@ -207,6 +208,7 @@ private:
 
     void lose_and_recover_quorum() {
         const uint64_t way = random_.below(4);
+        survivor_.reset();
         world_.note(fmt::format("operator: loses the quorum in way {}", way));
         for (size_t i = 0; i < kControllers; ++i)
             nodes_[i].put_disk(way == 0 ? DiskCopy() : old_disks_.at(i));
@@ -239,12 +241,20 @@ private:
     }
     void recover_with_overrides() {
         const size_t survivor = random_.below(kControllers);
+        survivor_ = survivor;
+        std::ignore = nodes_[survivor].take_recovery_advice();
         for (size_t i = 0; i < kControllers; ++i) {
             if (i == survivor) continue;
             nodes_[i].put_disk({*old_disks_.at(i).find("meta.properties")});
             nodes_[i].set("ottla.allow.new.cluster", "false");
             nodes_[i].set("ottla.votes.without.log", "true");
         }
+    }
+    /// If it failed before the replacements had caught up, they have elected one of themselves.
+    void readmit_survivor() {
+        if (!survivor_ || !nodes_[*survivor_].take_recovery_advice()) return;
+        run_command(nodes_[*survivor_], {});
+        nodes_[*survivor_].start();
     }
     void run_command(RecoveryNode& node, node::RecoveryOptions options) {
         options.voters = kVoterList;
@@ -302,6 +312,8 @@ private:
     std::deque<RecoveryNode> nodes_;
     std::array<DiskCopy, kControllers> old_disks_;
     std::map<std::string, KnownTopic> topics_;
+    /// Of a recovery with overrides.
+    std::optional<size_t> survivor_;
     uint64_t serial_ = 0;
     std::string failure_;
 };
