@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "ottla/fan_out.h"
 #include "storage/directory/kept_folder.h"
@@ -48,6 +49,11 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     std::sort(logs_.begin(), logs_.end(),
               [](const FoundLog& a, const FoundLog& b) { return a.name < b.name; });
     note_absent_logs();
+    // On a file system that ignores case, such a name can lead to the folder of another log.
+    for (FoundLog& log : std::exchange(absent_, {})) {
+        const auto folder = co_await ports_.files.status(file(log_directory_name(log.name)));
+        if (!folder) absent_.push_back(std::move(log));
+    }
     std::vector<FoundLog*> unknown;
     for (FoundLog& log : logs_) {
         if (!look_up(log, recovery)) unknown.push_back(&log);
