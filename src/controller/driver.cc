@@ -84,8 +84,9 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     CO_TRY(driver->raft_, co_await std::move(opening));
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
     driver->proposer_.emplace(ports.runtime, driver->gate_, driver->controller_, *driver->raft_,
-                              driver->options_.settings, raft_options,
-                              std::bind_front(&ControllerDriver::tell_of_elections, driver.get()));
+                              driver->options_.settings, raft_options);
+    driver->proposer_->on_elections(
+        std::bind_front(&ControllerDriver::tell_of_elections, driver.get()));
     driver->proposer_->audit_to(driver->options_.audit);
     if (driver->options_.compares_clocks) driver->proposer_->compare_clocks();
     driver->balancer_ = std::make_shared<balancer::BalancerDriver>(

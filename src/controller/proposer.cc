@@ -73,14 +73,12 @@ Proposer::Proposer(Runtime& runtime,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
-                   const raft::RaftOptions& options,
-                   std::move_only_function<void(const Changes&)> on_elections)
+                   const raft::RaftOptions& options)
     : runtime_(runtime),
       gate_(gate),
       controller_(controller),
       raft_(raft),
       log_(options.log),
-      on_elections_(std::move(on_elections)),
       quotas_(quota_windows(settings)),
       started_(runtime.now()),
       lock_(runtime, 1),
@@ -342,7 +340,8 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision,
     auto writing = write_records(std::exchange(decision.records, {}), decision.atomic,
                                  std::move(handovers), epoch, std::move(cause));
     CO_TRY(const bool has_proposed, co_await std::move(writing));
-    if (!decision.elections.empty() || !decision.handovers.empty()) on_elections_(decision);
+    const bool has_elections = !decision.elections.empty() || !decision.handovers.empty();
+    if (has_elections && on_elections_) on_elections_(decision);
     co_return has_proposed;
 }
 

@@ -34,15 +34,13 @@ std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk
 /// Every call fails with not_controller, and has proposed nothing, unless this node leads `epoch`.
 class Proposer {
 public:
-    /// Background work runs inside `gate`. `on_elections` hears of each decision with elections or handovers, once it
-    /// is proposed. The records are gone by then.
+    /// Background work runs inside `gate`.
     Proposer(Runtime& runtime,
              Gate& gate,
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
-             const raft::RaftOptions& options,
-             std::move_only_function<void(const Changes&)> on_elections);
+             const raft::RaftOptions& options);
 
     /// The node keeps it up to date (node/quorum/clock_watch.h). These two work without an epoch.
     [[nodiscard]] Clocks& clocks() { return clocks_; }
@@ -51,6 +49,10 @@ public:
     void compare_clocks() { compares_clocks_ = true; }
     /// `queue` is null without an audit log.
     void audit_to(audit::Queue* queue) { audit_ = queue; }
+    /// `listener` hears of each decision with elections or handovers, once it is proposed. The records are gone by then.
+    void on_elections(std::move_only_function<void(const Changes&)> listener) {
+        on_elections_ = std::move(listener);
+    }
 
     /// Waits until no work of an earlier epoch is left, and gives the controller this image.
     Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
