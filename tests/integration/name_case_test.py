@@ -146,6 +146,8 @@ class NameCase(unittest.TestCase):
         self.expect_intact(broker, "orders")
         # The second one has kept its records, and gets the folder once that is free.
         cli(broker, "topic", "delete", "orders")
+        # FUSE remembers for a second that this spelling led to the other topic's folder.
+        wait_until(lambda: not pathlib.Path(broker.data, "Orders-0").exists())
         broker.restart("stop")
         self.expect_intact(broker, "Orders")
 

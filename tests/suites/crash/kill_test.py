@@ -65,7 +65,7 @@ class Kill(unittest.TestCase):
             closing.wait()
         run(OTTLA, "storage", "close", self.broker.data)
         self.load.join()
-        left = [name for name in os.listdir(self.broker.data) if re.match(r"\.?ottla(?!-stamp|-sums|-incarnation$|-console-history|-catalogue-\d+$)", name)]
+        left = [name for name in os.listdir(self.broker.data) if re.match(r"\.?ottla(?!-stamp|-sums|-incarnation$|-console-history|-catalogue-\d+$|-catalogues$)", name)]
         self.assertEqual(left, [], "after the close")
         self.assertIn(".kafka_cleanshutdown", os.listdir(self.broker.data))
         self.load.check_files(self.broker.data)
