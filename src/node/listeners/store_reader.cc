@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/listeners/store_reader.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/listener_settings.h"
@@ -56,7 +58,7 @@ std::vector<std::string> StoreReader::failures(std::string_view listener) const 
     std::vector<std::string> found;
     for (const auto& [name, why] : failures_) {
         if (!name.starts_with("listener.name.") || name.starts_with(listener_prefix(listener)))
-            found.push_back(name + ": " + why);
+            found.push_back(fmt::format("{}: {}", name, why));
     }
     return found;
 }

@@ -87,6 +87,17 @@ public:
     Offset end;
 };
 
+void expect_reported_at_three_starts(StoppedLog& bench, size_t index) {
+    for (size_t starts = 1; starts <= 3; ++starts) {
+        bench.start();
+        EXPECT_EQ(bench.found(Damage::Kind::batch), starts);
+        bench.expect_missing(bench.bases[index], bench.bases[index + 1]);
+        if (starts == 2) bench.clean_stop();
+        bench.kill();
+    }
+    EXPECT_EQ(bench.damages.size(), 3U) << bench.damages.back().what;
+}
+
 TEST(MissingRecords, ARemovedSegmentIsReportedAtEveryStartAndChangesNoOffset) {
     for (const bool is_clean : {true, false}) {
         for (const std::string_view suffix : {".", ".log"}) {
@@ -95,14 +106,7 @@ TEST(MissingRecords, ARemovedSegmentIsReportedAtEveryStartAndChangesNoOffset) {
                 const size_t index = std::min(which, bench.last());
                 SCOPED_TRACE(fmt::format("clean {}, {}", is_clean, bench.file(index, suffix)));
                 bench.remove(bench.file(index, suffix));
-                for (size_t starts = 1; starts <= 3; ++starts) {
-                    bench.start();
-                    EXPECT_EQ(bench.found(Damage::Kind::batch), starts);
-                    bench.expect_missing(bench.bases[index], bench.bases[index + 1]);
-                    if (starts == 2) bench.clean_stop();
-                    bench.kill();
-                }
-                EXPECT_EQ(bench.damages.size(), 3U) << bench.damages.back().what;
+                expect_reported_at_three_starts(bench, index);
             }
         }
     }
