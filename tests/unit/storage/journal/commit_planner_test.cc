@@ -24,7 +24,7 @@ StorageSettings default_settings(uint32_t shards = 1, size_t chunk_bytes = 2UZ <
 }
 
 struct Planned {
-    explicit Planned(StorageSettings given = default_settings()) : settings(given) {}
+    explicit Planned(const StorageSettings& given = default_settings()) : settings(given) {}
 
     void commit(size_t bytes,
                 Duration took,
