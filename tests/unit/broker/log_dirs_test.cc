@@ -134,6 +134,11 @@ TEST_F(LogDirsTest, AMoveToWhereTheLogIsMeansThatItStays) {
 }
 
 TEST_F(LogDirsTest, AnotherRequestEndsAMoveAndTheLogGoesWhereTheLastOneSaid) {
+    // Without a throttle, a move can end before the next request.
+    stop();
+    ASSERT_TRUE(settings_.set("replica.alter.log.dirs.io.max.bytes.per.second", "3000000",
+                              Settings::Source::file));
+    begin();
     const std::string first = where(0).at(0).directory;
     const std::string second = first == "/one" ? "/two" : "/one";
     const std::string third = first == "/three" ? "/two" : "/three";
