@@ -86,7 +86,7 @@ class Broker:
         """A line is written by a thread of its own, so it can arrive after the response that it is about."""
         deadline = time.monotonic() + 30
         while not any(text in line for line in self.lines):
-            assert time.monotonic() < deadline, f"'{text}' is not logged"
+            assert time.monotonic() < deadline, f"'{text}' is not logged:\n" + "".join(self.lines[-40:])
             time.sleep(0.01)
 
     def stop(self):
