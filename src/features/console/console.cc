@@ -175,6 +175,7 @@ std::string Console::describe_session(const http::Request& request) const {
     const web::LoginMethods methods = logins_.methods(request);
     JsonWriter out;
     out.open('{').key("version").text(version()).key("user").text(user.value_or(""));
+    out.key("nodeId").number(services_.node.id.value());
     out.key("needsLogin").flag(!user && web::requires_login(services_, node_view_));
     out.key("passwordLogin").flag(methods.password).key("tokenLogin").flag(methods.token);
     out.key("mayWrite").flag(check_call(request, Reach::write, user.has_value()).has_value());

@@ -7,6 +7,7 @@ import { capitalized } from "./format.js";
 /**
  * @typedef {object} Session
  * @property {string} version
+ * @property {number} nodeId of the node that serves the console
  * @property {string} user empty without a login
  * @property {boolean} needsLogin
  * @property {boolean} passwordLogin
@@ -48,6 +49,11 @@ function describeError(code) {
 }
 
 export class ApiError extends Error {
+  /** The node that serves the console has sent no whole response. */
+  isNoResponse = false;
+  /** @type {number | undefined} the broker that was to run the call */
+  node;
+
   /**
    * @param {string} message
    * @param {boolean} isDenied
@@ -80,15 +86,17 @@ async function post(path, body, credentials) {
   const authorization = credentials ?? (token && `Bearer ${token}`);
   const json = new TextEncoder().encode(JSON.stringify(body));
   if (json.length > MAX_BODY_BYTES) throw new ApiError("The request is larger than the console's limit of 256 KiB.");
+  const noResponse = () => {
+    throw Object.assign(new ApiError("The node that serves this console does not respond."), { isNoResponse: true });
+  };
   const response = await fetch(`api/${path}`, {
     method: "POST",
     headers: { "Content-Type": "application/json", ...(authorization ? { Authorization: authorization } : {}) },
     body: json,
     signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch(() => {
-    throw new ApiError("The node that serves this console does not respond.");
-  });
-  if (response.ok) return response.json();
+  }).catch(noResponse);
+  if (response.ok) return response.json().catch(noResponse);
+  if (response.status === 502 || response.status === 504) noResponse(); // Only a proxy sends these.
   if (response.status === 401 && !credentials) dispatchEvent(new Event("session-ended"));
   const isJson = response.headers.get("Content-Type") === "application/json";
   throw new ApiError(
@@ -115,13 +123,24 @@ export async function logOut() {
   await post("logout", {}).finally(() => localStorage.removeItem(TOKEN));
 }
 
+/** @type {Set<{node: number | undefined, since: number}>} the calls that have not ended */
+export const pendingCalls = new Set();
+
 /**
  * @param {string} name
  * @param {object} params
  * @param {number} [node] the broker that runs it; by default the node of this console
  */
-export function call(name, params = {}, node = undefined) {
-  return post(`calls/${name}${node === undefined ? "" : `?node=${node}`}`, params);
+export async function call(name, params = {}, node = undefined) {
+  const pending = { node, since: Date.now() };
+  pendingCalls.add(pending);
+  try {
+    return await post(`calls/${name}${node === undefined ? "" : `?node=${node}`}`, params);
+  } catch (error) {
+    throw Object.assign(/** @type {ApiError} */ (error), { node });
+  } finally {
+    pendingCalls.delete(pending);
+  }
 }
 
 /**

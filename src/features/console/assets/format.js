@@ -47,6 +47,44 @@ export const duration = ifKnown((seconds) => {
   return `${part(86400, Infinity)} d ${part(3600, 86400)} h`;
 });
 
+/** In milliseconds, by the names that the console shows. */
+export const TIME_UNITS = { day: 86_400_000, h: 3_600_000, min: 60_000, s: 1000, ms: 1 };
+
+/** A length of time without rounding: `7 ms`, `3 days`, `1 h 30 min`. */
+export const milliseconds = ifKnown((total) => {
+  let rest = total;
+  const parts = Object.entries(TIME_UNITS).flatMap(([unit, length]) => {
+    const amount = Math.floor(rest / length);
+    rest %= length;
+    if (amount <= 0) return [];
+    return unit === "day" ? plural(amount, unit) : `${amount} ${unit}`;
+  });
+  return parts.join(" ") || "0 ms";
+});
+
+/**
+ * What the name of a setting says about its number: the milliseconds in its unit of time, `bytes` or `byteRate`.
+ * @param {string} name
+ */
+export function settingUnit(name) {
+  const { h, min, s, ms } = TIME_UNITS;
+  const unit = Object.entries({ hours: h, minutes: min, seconds: s, ms }).find(([end]) => name.endsWith(`.${end}`));
+  if (unit) return unit[1];
+  if (/\.(bytes\.per\.second|throttled\.rate)$/.test(name)) return "byteRate";
+  return /\.(bytes|bytes\.between\.snapshots|(buffer|chunk|cache|receive)\.size)$/.test(name) ? "bytes" : undefined;
+}
+
+/**
+ * The value of a setting with its unit, or an empty text if it has none.
+ * @param {string} name
+ * @param {string | null} value
+ */
+export function settingMeaning(name, value) {
+  const unit = settingUnit(name);
+  if (unit === undefined || !/^\d{1,15}$/.test(value ?? "")) return "";
+  return typeof unit === "number" ? milliseconds(Number(value) * unit) : { bytes, byteRate }[unit](Number(value));
+}
+
 /** Unix milliseconds in the browser's time zone: `2026-12-29 16:41:03.123 +01:00`, or with `UTC`. */
 export const time = ifKnown((milliseconds) => {
   const minutes = -Math.round(new Date(milliseconds).getTimezoneOffset());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads what users type. Each function returns exactly what was meant, or throws an error that says what is wrong.
 
-import { timeInSeconds } from "./format.js";
+import { settingMeaning, settingUnit, TIME_UNITS, timeInSeconds } from "./format.js";
 
 export class InputError extends Error {}
 
@@ -15,6 +15,89 @@ export function parseInteger(text, what, min = 0) {
   const number = /^\s*[+-]?(\d+|[1-9]\d{0,2}(,\d{3})+)\s*$/.test(text) ? Number(text.replaceAll(",", "")) : Number.NaN;
   if (Number.isSafeInteger(number) && number >= min) return number;
   throw new InputError(`${what} must be a whole number${min >= 0 ? ` of ${min} or more` : ""}, not "${text}".`);
+}
+
+const NUMBER = String.raw`(?:[1-9]\d{0,2}(?:,\d{3})+|\d+)(?:\.\d+)?`;
+
+/** @param {string | undefined} text a match of NUMBER */
+function numberOf(text) {
+  return Number(text?.replaceAll(",", ""));
+}
+
+/**
+ * A size or a rate such as `1,024`, `1.5 GiB` or `100 KiB/s`. KiB and K are 1,024 bytes, and kB is 1,000.
+ * @param {string} text
+ * @param {string} what
+ */
+export function parseBytes(text, what) {
+  const pattern = new RegExp(String.raw`^(${NUMBER})\s*(?:([KMGTP])(iB|B)?|B|bytes?)?(?:\s*/\s*s)?$`, "i");
+  const [, digits, prefix = "", suffix = ""] = pattern.exec(text.trim()) ?? [];
+  const power = prefix ? "KMGTP".indexOf(prefix.toUpperCase()) + 1 : 0;
+  const exact = numberOf(digits) * (suffix.length === 1 ? 1000 : 1024) ** power;
+  const value = prefix && exact >= 1 ? Math.round(exact) : exact;
+  // Mb means megabits to some users and megabytes to others.
+  if (Number.isSafeInteger(value) && !(suffix === "b" && prefix === prefix.toUpperCase())) return value;
+  throw new InputError(`${what} must be a number of bytes like 1024 or 10 MiB, not "${text}".`);
+}
+
+/** @type {[names: RegExp, milliseconds: number][]} */
+const DURATION_UNITS = [
+  [/^(ms|milliseconds?)$/i, TIME_UNITS.ms],
+  [/^(s|secs?|seconds?)$/i, TIME_UNITS.s],
+  [/^(m|[mM]ins?|[mM]inutes?)$/, TIME_UNITS.min],
+  [/^(h|hours?)$/i, TIME_UNITS.h],
+  [/^(d|days?)$/i, TIME_UNITS.day],
+  [/^(w|weeks?)$/i, 7 * TIME_UNITS.day],
+];
+
+/**
+ * The milliseconds in a text such as `3 days` or `1 h 30 min`. A number alone is milliseconds.
+ * @param {string} text
+ * @param {string} what
+ */
+export function parseDuration(text, what) {
+  const withUnit = /\d$/.test(text.trim()) && !/[^\d,]/.test(text.trim()) ? `${text} ms` : text;
+  let total = withUnit.trim() === "" ? Number.NaN : 0;
+  const rest = withUnit.replace(new RegExp(String.raw`\s*(${NUMBER})\s*([a-z]+)\s*`, "giy"), (_, digits, name) => {
+    total += numberOf(digits) * (DURATION_UNITS.find(([names]) => names.test(name))?.[1] ?? Number.NaN);
+    return "";
+  });
+  const value = Number(total.toFixed(3)); // 1.1 h is no exact product of binary fractions.
+  if (rest === "" && Number.isSafeInteger(value)) return value;
+  throw new InputError(`${what} must be a length of time like 500 ms, 1 h 30 min or 3 days, not "${text}".`);
+}
+
+/**
+ * The value that the broker gets for what the user typed. A setting with a unit takes it in any form that a page shows,
+ * also the number together with its meaning. The broker judges all other values.
+ * @param {string} name
+ * @param {string} text
+ */
+export function parseSetting(name, text) {
+  const [unit, given] = [settingUnit(name), text.trim()];
+  if (unit === undefined) return text;
+  if (/^(-?\d+|\d(\.\d+)?E\d+|)$/.test(given)) return given;
+  const [, number, meaning] = /^(\d+)\s+\(?(.*?)\)?$/.exec(given) ?? [];
+  if (number && meaning === settingMeaning(name, number)) return number;
+  if (/^[\d,]+$/.test(given)) return String(parseInteger(given, name));
+  if (typeof unit !== "number") return String(parseBytes(given, name));
+  const value = parseDuration(given, name) / unit;
+  if (Number.isInteger(value)) return String(value);
+  throw new InputError(`${name} takes only whole ${name.split(".").at(-1)}, not "${text}".`);
+}
+
+/**
+ * A quota such as `100 KiB/s`, `25%` or `10/s`.
+ * @param {string} text
+ * @param {string} key
+ */
+export function parseQuota(text, key) {
+  const unit = key.endsWith("percentage") ? "%" : "/s";
+  const value = key.endsWith("byte_rate")
+    ? parseBytes(text, key)
+    : numberOf(new RegExp(String.raw`^(${NUMBER})\s*(?:${unit})?$`).exec(text.trim())?.[1]);
+  if (value > 0 && value <= Number.MAX_SAFE_INTEGER) return value;
+  throw new InputError(`${key} must be a number above 0, not "${text}".`);
 }
 
 /**
@@ -41,7 +124,7 @@ export function choosePartitions(text, partitions) {
   if (text.trim() === "") return partitions;
   const known = new Set(partitions.map(({ partition }) => partition));
   const ranges = text.split(",").map((part) => {
-    const [, first, last = first] = /^\s*(\d+)\s*(?:-\s*(\d+)\s*)?$/.exec(part)?.filter(Boolean).map(Number) ?? [];
+    const [, first, last = first] = /^\s*(\d+)\s*(?:[-–]\s*(\d+)\s*)?$/.exec(part)?.filter(Boolean).map(Number) ?? [];
     if (!(first <= last)) throw new InputError(`"${text}" is not a list of partitions like 0, 2, 5-7.`);
     for (const end of [first, last]) if (!known.has(end)) throw new InputError(`There is no partition ${end}.`);
     return [first, last];
