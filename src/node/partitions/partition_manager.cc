@@ -360,16 +360,16 @@ bool PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.key = role.key;
     files.name = role.name;
     inventory_.claim_log(files);
-    if (files.found) files.found->is_sole_copy = partition.replicas.size() == 1;
+    files.is_sole_copy = partition.replicas.size() == 1;
     files.undelete_epoch = role.undelete_epoch;
-    files.is_in_sync = partition.in_isr(facts_.id) || std::ranges::count(partition.eligible, facts_.id) != 0;
+    files.is_in_sync =
+        partition.in_isr(facts_.id) || std::ranges::count(partition.eligible, facts_.id) != 0;
     files.restores = !files.found && trash_.claim(files.key);
     if (auto kept_in = trash_.directory_of(files.key, partition.directory_of(facts_.id)))
         placement_.prefer(files.key, *std::move(kept_in));
     if (!image_ && placement_.place_offline(partition, files, inventory_, role)) return true;
-    files.is_unverified =
-        !files.found && role.undelete_epoch != kNoLeaderEpoch &&
-        metadata::must_withdraw({image, role.key.topic_id}, partition, facts_.id);
+    files.is_unverified = !files.found && role.undelete_epoch != kNoLeaderEpoch &&
+                          metadata::must_withdraw({image, role.key.topic_id}, partition, facts_.id);
     if (files.is_unverified && !files.restores && !facts_.faults.planted("lead-without-kept-log")) {
         withdrawing_.insert(role.key);
         return false;
@@ -415,7 +415,8 @@ Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
     for (auto& [owner, works] : plan.openings) {
         for (FileWork& work : works) {
             // A log without an entry may take minutes to scan, in which this broker should not lead.
-            const bool is_quick = work.found && work.found->entry && !find_system_topic(work.name.topic);
+            const bool is_quick =
+                work.found && work.found->entry && !find_system_topic(work.name.topic);
             work.is_deferred = is_quick && ++compared_logs_ > kLogsComparedAtStart;
         }
         const auto waits = std::ranges::partition(works, [this](const FileWork& work) {

@@ -102,7 +102,11 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
             if (content && content->is_stub)
                 co_return fail(ErrorCode::not_found, "the trash has removed its local records");
         }
-        Result<storage::Log*> restored = co_await shard.store().restore_log(*work.kept, work.name);
+        const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
+        const auto sole_copy =
+            work.is_sole_copy && config != nullptr ? std::optional(*config) : std::nullopt;
+        auto restoring = shard.store().restore_log(*work.kept, work.name, sole_copy);
+        Result<storage::Log*> restored = co_await std::move(restoring);
         if (restored) work.kept.reset();
         // An empty log must not take the place of one that the ISR counts on.
         if (restored || restored.error().code != ErrorCode::not_found || work.is_in_sync)
@@ -110,6 +114,7 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
     }
     const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
     if (work.found) {
+        work.found->is_sole_copy = work.is_sole_copy;
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
         auto opening = shard.store().open_log(
             *work.found, config == nullptr ? std::nullopt : std::optional(*config));

@@ -46,6 +46,8 @@ struct FileWork {
     /// open: the trash may have the log.
     bool restores = false;
     bool is_in_sync = false;
+    /// open: the partition has no other replica.
+    bool is_sole_copy = false;
     /// open: the controller counts on a kept log that it has not seen (metadata/undelete.h).
     bool is_unverified = false;
     /// The log in the trash: what `open` is to restore, and afterwards what any work has left there.

@@ -235,7 +235,7 @@ Task<Status> Trash::read_details(Key key) {
          .last_epoch = log.epochs && !log.epochs->empty() ? log.epochs->back().epoch.value() : -1,
          .end_offset = log.end.value_or(kNoOffset).value(),
          .has_remote_part = log.tiered_start.has_value(),
-         .is_complete = log.end.has_value() && !content->is_stub},
+         .is_complete = log.end.has_value() && !content->is_stub && !content->lacks_records},
         content->is_stub};
     co_return Status();
 }

@@ -10,8 +10,8 @@ Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
                                        JournalEntry entry,
                                        TestFaults faults) {
     auto file = co_await syncs.files().open(path, {.write = true});
-    // The name was durable before the write. Replay reports that it is gone.
-    if (!file && file.error().code == ErrorCode::not_found) co_return false;
+    // The name was durable before the write, so this is no torn write. Replay reports that the file is gone.
+    if (!file && file.error().code == ErrorCode::not_found) co_return true;
     if (!file) co_return std::unexpected(file.error());
     const uint64_t size = (*file)->opened_size();
     if (size < entry.written_to) co_return false;

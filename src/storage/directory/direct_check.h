@@ -13,7 +13,8 @@
 namespace ottla::storage {
 
 /// Whether the segment at `path` has the bytes of the direct entry. If so, they are durable afterwards, since
-/// records that a start has served must not vanish in a power cut.
+/// records that a start has served must not vanish in a power cut. If the file was removed, the write counts
+/// as whole, because it may have been acknowledged.
 Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
                                        std::string path,
                                        JournalEntry entry,

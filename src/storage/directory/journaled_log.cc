@@ -21,8 +21,13 @@ Status check_one_batch(std::span<const std::byte> bytes) {
 void JournaledLog::Segment::end_at(uint64_t size, uint64_t ordinal, bool is_truncation) {
     size_ = size;
     if (!is_truncation) return;
+    if (first_direct_ >= size) first_direct_ = UINT64_MAX;
     while (!truncations_.empty() && truncations_.back().size >= size) truncations_.pop_back();
     truncations_.push_back({ordinal, size});
+}
+
+void JournaledLog::Segment::note_direct_bytes(uint64_t from) {
+    first_direct_ = std::min(first_direct_, from);
 }
 
 uint64_t JournaledLog::Segment::kept_end(uint64_t ordinal) const {
@@ -56,8 +61,10 @@ Status JournaledLog::apply(const JournalEntry& entry, const EntryPlace& place) {
     }
     if (!shape_.apply(entry)) return {};
     const SegmentPosition tail = shape_.tail();
-    segments_.try_emplace(tail.base, place.ordinal)
-        .first->second.end_at(tail.bytes, place.ordinal, entry.kind == EntryKind::truncate);
+    Segment& segment = segments_.try_emplace(tail.base, place.ordinal).first->second;
+    if (entry.kind == EntryKind::direct && entry.written_to > segment.size())
+        segment.note_direct_bytes(segment.size());
+    segment.end_at(tail.bytes, place.ordinal, entry.kind == EntryKind::truncate);
     return {};
 }
 

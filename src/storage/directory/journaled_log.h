@@ -71,6 +71,9 @@ public:
         void end_at(uint64_t size, uint64_t ordinal, bool is_truncation);
         /// Up to this position, the bytes of that entry are still in the segment.
         [[nodiscard]] uint64_t kept_end(uint64_t ordinal) const;
+        void note_direct_bytes(uint64_t from);
+        /// Some of its bytes were written directly, so only its file has them.
+        [[nodiscard]] bool has_direct_bytes() const { return first_direct_ < size_; }
 
     private:
         struct Truncation {
@@ -79,6 +82,7 @@ public:
         };
         uint64_t first_ordinal_;
         uint64_t size_ = 0;
+        uint64_t first_direct_ = UINT64_MAX;
         /// Both fields rise: a lower truncation replaces the earlier ones above it.
         std::vector<Truncation> truncations_;
     };

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "storage/flush/catalogue_entry.h"
+#include "storage/load/load_plan.h"
 #include "storage/log/log_instance.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -17,6 +18,8 @@ namespace ottla::storage {
 namespace {
 
 constexpr uint64_t kMaxManifestBytes = 16ULL << 20U;
+/// It is not in the manifest, because 0.4.0 and 0.5.0 take no epochs from a whole entry.
+constexpr std::string_view kSegmentListFile = ".ottla-catalogue-segments";
 
 std::string manifest_name(KeepReason reason) {
     return fmt::format("{}{}{}", kHiddenPrefix, kCataloguePrefix,
@@ -24,16 +27,28 @@ std::string manifest_name(KeepReason reason) {
 }
 
 /// Nothing if it is missing or corrupt.
-Task<Result<std::optional<CatalogueEntry>>> read_manifest(FileSystem& files,
-                                                          std::string folder,
-                                                          KeepReason reason) {
-    const auto bytes =
-        co_await read_file(files, join_path(folder, manifest_name(reason)), kMaxManifestBytes);
+Task<Result<std::optional<CatalogueEntry>>> read_entry(FileSystem& files, std::string path) {
+    const auto bytes = co_await read_file(files, std::move(path), kMaxManifestBytes);
     if (!bytes && bytes.error().code == ErrorCode::not_found) co_return std::nullopt;
     if (!bytes) co_return std::unexpected(bytes.error());
     auto parsed = parse_catalogue(*bytes);
     if (!parsed || parsed->entries.size() != 1) co_return std::nullopt;
     co_return std::move(parsed->entries.front());
+}
+
+Task<Result<std::optional<CatalogueEntry>>> read_manifest(FileSystem& files,
+                                                          const std::string& folder,
+                                                          KeepReason reason) {
+    return read_entry(files, join_path(folder, manifest_name(reason)));
+}
+
+/// The next checkpoint syncs it.
+Task<Status> put_entry(LogInstance& log, std::string name, CatalogueEntry entry) {
+    CatalogueWriter writer(log.directory().served().directory_id, 0);
+    writer.add(entry);
+    log.files().folder().note_unsynced(name);
+    log.files().folder().request_sync();
+    co_return co_await log.directory().files().put(log.state().path_of(name), writer.finish());
 }
 
 Task<Status> flush_with_manifest(LogInstance& log, KeptLog kept) {
@@ -48,12 +63,8 @@ Task<Status> flush_with_manifest(LogInstance& log, KeptLog kept) {
     // An epoch without records must not rank this log above a longer one.
     std::erase_if(entry.epochs, [&](const EpochStart& one) { return one.start >= entry.log_end; });
     entry.epochs_known = true;
-    CatalogueWriter writer(log.directory().served().directory_id, 0);
-    writer.add(entry);
-    const std::string name = manifest_name(kept.reason);
-    log.files().folder().note_unsynced(name);
-    log.files().folder().request_sync();
-    co_return co_await log.directory().files().put(state.path_of(name), writer.finish());
+    CO_TRY_STATUS(co_await put_entry(log, std::string(kSegmentListFile), catalogue_entry(state)));
+    co_return co_await put_entry(log, manifest_name(kept.reason), std::move(entry));
 }
 
 }  // namespace
@@ -131,14 +142,14 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     const std::string path = kept_path(kept);
     CO_TRY(const auto names, co_await files.list(path));
     KeptContent content;
-    std::optional<Offset> first_base;
+    std::vector<ListedSegment> segments;
     for (const DirectoryEntry& file : names) {
         const std::optional<Offset> base = parse_offset_file(file.name, kLogSuffix);
         if (!base && file.name != manifest_name(kept.reason)) continue;
         CO_TRY(const FileStatus status, co_await files.status(join_path(path, file.name)));
         if (!base) content.since = status.modified;
         if (base) content.bytes += status.size;
-        if (!first_base) first_base = base;
+        if (base) segments.push_back({.base = *base, .bytes = status.size});
     }
     // Kafka's own stray logs have no manifest.
     if (content.since == kNoTimestamp && kept.reason == KeepReason::deleted)
@@ -150,15 +161,19 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     log.name.topic = entry->name.topic;
     log.log_start = entry->log_start;
     log.tiered_start = entry->tiered_start;
-    content.is_stub = entry->tiered_start && !first_base;
-    const bool lacks_segments = first_base.value_or(entry->recovery_point) > entry->log_start;
-    if (lacks_segments || !entry->epochs_known) co_return content;
+    content.is_stub = entry->tiered_start && segments.empty();
+    if (!entry->epochs_known) co_return content;
     log.recovery_point = entry->recovery_point;
     log.high_watermark = entry->high_watermark;
     log.cleaned = entry->cleaned;
     log.end = entry->log_end;
     log.epochs = std::move(entry->epochs);
     log.complete = true;
+    CO_TRY(auto listed, co_await read_entry(files, join_path(path, kSegmentListFile)));
+    // An older release leaves the list of an earlier deletion in the folder.
+    if (listed && listed->whole && listed->instance == entry->instance && listed->end == log.end)
+        log.entry = std::make_shared<const CatalogueEntry>(*std::move(listed));
+    content.lacks_records = plan_load(log, segments).source == LoadPlan::Source::incomplete_files;
     co_return content;
 }
 
@@ -184,6 +199,7 @@ Task<Status> rename_restored(LogInstance& log, KeepReason reason) {
     }
     // A manifest that stays is harmless, because it names an earlier instance.
     (void)co_await remove_file(files, log.state().path_of(manifest_name(reason)));
+    (void)co_await remove_file(files, log.state().path_of(kSegmentListFile));
     co_return Status();
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The folder of a kept log (kept_log.h). Its manifest is a catalogue with one entry: what the
-// directory's own catalogues forget about the log.
+// directory's own catalogues forget about the log. Its segment list is another such catalogue, with the
+// whole entry, so that a kept log is compared with its files like any other.
 //
 // Invariants: the records and the manifest are durable before the journal has the log's `erase`
 // entry. A folder loses its manifest durably before it loses any other file.
@@ -41,6 +42,8 @@ struct KeptContent {
     WallTime since = kNoTimestamp;
     /// Only its remote part is left (drop_local_records).
     bool is_stub = false;
+    /// Segment files were removed or cut since it was set aside.
+    bool lacks_records = false;
 };
 /// not_found if the folder is gone, or its removal has begun.
 Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept);

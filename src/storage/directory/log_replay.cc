@@ -127,9 +127,11 @@ Task<Result<ReplayedFile*>> LogReplay::open(SegmentPosition needed) {
     const std::string path = join_path(path_, offset_file_name(needed.base, kLogSuffix));
     ReplayedFile& file =
         segments_.try_emplace(needed.base, files_, path, context_.descriptors).first->second;
-    const Status opened = co_await file.open(/*may_create=*/needed.bytes == 0);
-    const bool is_absent =
-        !opened && needed.bytes > 0 && opened.error().code == ErrorCode::not_found;
+    const bool lacks_bytes =
+        needed.bytes > 0 ||
+        (context_.is_guarded && plan_.log().segments().at(needed.base).has_direct_bytes());
+    const Status opened = co_await file.open(/*may_create=*/!lacks_bytes);
+    const bool is_absent = !opened && lacks_bytes && opened.error().code == ErrorCode::not_found;
     if (is_absent && context_.is_guarded) {
         segments_.erase(needed.base);
         absent_.insert(needed.base);

@@ -268,7 +268,9 @@ Task<Result<KeptLog>> LogStore::set_aside(FoundLog found, KeptLog kept) {
     co_return *std::move(result);
 }
 
-Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
+Task<Result<Log*>> LogStore::restore_log(KeptLog kept,
+                                         TopicPartition name,
+                                         std::optional<LogConfig> sole_copy) {
     CO_TRY(ShardDirectory* const host, parts_->directory(kept.log_dir));
     if (host->context().error()) co_return std::unexpected(*host->context().error());
     FileSystem& files = parts_->ports.files;
@@ -283,8 +285,10 @@ Task<Result<Log*>> LogStore::restore_log(KeptLog kept, TopicPartition name) {
             Buffer::copy_of(partition_metadata_text(kept.topic_id))));
     }
     content.log.name = name;
-    auto loading = parts_->load(*host, std::move(content.log), {}, kept_folder_name(kept));
+    content.log.is_sole_copy = sole_copy.has_value();
+    auto loading = parts_->load(*host, std::move(content.log), sole_copy, kept_folder_name(kept));
     CO_TRY(std::unique_ptr<Log> loaded, co_await std::move(loading));
+    if (sole_copy) loaded->instance().state().configure(kKeepEverything);
     auto restoring = parts_->remover.restore(*host, std::move(loaded), kept.reason);
     CO_TRY(std::unique_ptr<Log> restored, co_await std::move(restoring));
     const auto [at, is_new] = parts_->logs.emplace(name, std::move(restored));

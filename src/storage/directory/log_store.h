@@ -26,8 +26,8 @@
 #include "records/codec.h"
 #include "storage/directory/kept_log.h"
 #include "storage/disk/store_observer.h"
-#include "storage/load/found_log.h"
 #include "storage/journal/disk_activity.h"
+#include "storage/load/found_log.h"
 #include "storage/log/log.h"
 #include "storage/move/move_request.h"
 #include "storage/segment/index_cache.h"
@@ -123,7 +123,10 @@ public:
     Task<Result<KeptLog>> set_aside(Log& log, KeptLog kept);
     Task<Result<KeptLog>> set_aside(FoundLog found, KeptLog kept);
     /// Serves a kept log again. It loses no record until it is configured. not_found: it is gone.
-    Task<Result<Log*>> restore_log(KeptLog kept, TopicPartition name);
+    /// `sole_copy`: the config of a partition without other replicas, which gives up missing records.
+    Task<Result<Log*>> restore_log(KeptLog kept,
+                                   TopicPartition name,
+                                   std::optional<LogConfig> sole_copy = {});
     [[nodiscard]] Log* find(const TopicPartition& name) const;
 
     /// Begins to copy the log to another directory, where it goes on when the copy has everything

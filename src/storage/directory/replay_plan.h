@@ -36,7 +36,7 @@ struct ReplayedLog {
     std::optional<Offset> end;
     /// The lowest end of a truncation that `known` does not reflect. A recovery point above it is void.
     std::optional<Offset> cut;
-    /// The bases of the segments whose files are gone, and of which the journal lacks the beginning.
+    /// The bases of the segments whose files are gone, and of which the journal has only a part.
     std::vector<Offset> absent_segments;
 };
 

@@ -80,11 +80,6 @@ Leftovers find_leftovers(const std::vector<DirectoryEntry>& entries) {
     return found;
 }
 
-class IgnoreBatches final : public BatchVisitor {
-public:
-    void visit(const BatchView&, uint64_t) override {}
-};
-
 /// Finishes what steps 3 and 4 had to do for one `.log.swap`.
 Task<Status> finish_swap(DirectorySync& syncs,
                          std::string directory,
@@ -93,7 +88,7 @@ Task<Status> finish_swap(DirectorySync& syncs,
     FileSystem& files = syncs.files();
     Segment swapped(files, directory, base, {}, WallTime{0});
     swapped.file().set_extension(std::string(kSwapSuffix));
-    IgnoreBatches nothing;
+    SkipBatches nothing;
     CO_TRY(const SegmentEnd end,
            co_await scan_segment(swapped, 0, BatchCursor::Crc::check, nothing));
     if (end.damage) co_return std::unexpected(*end.damage);

@@ -16,11 +16,6 @@
 namespace ottla::storage {
 namespace {
 
-class SkipBatches final : public BatchVisitor {
-public:
-    void visit(const BatchView& /*batch*/, uint64_t /*position*/) override {}
-};
-
 Segment files_of(LoadingLog& log, Offset base) {
     return {log.directory.files(), log.state.identity().path, base,
             segment_limits(log.state.config()), WallTime{0}};

@@ -36,7 +36,10 @@ constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
 class EpochFeeder final : public BatchVisitor {
 public:
     EpochFeeder(LeaderEpochs& epochs, bool in_doubt, Offset log_start, Offset verified_end)
-        : epochs_(epochs), in_doubt_(in_doubt), log_start_(log_start), verified_end_(verified_end) {}
+        : epochs_(epochs),
+          in_doubt_(in_doubt),
+          log_start_(log_start),
+          verified_end_(verified_end) {}
     void visit(const BatchView& batch, uint64_t) override {
         const LeaderEpoch own = batch.leader_epoch();
         const Offset last = batch.last_offset();
@@ -90,11 +93,6 @@ private:
     LeaderEpoch confirmed_{0};
 };
 
-class CountBatches final : public BatchVisitor {
-public:
-    void visit(const BatchView&, uint64_t) override {}
-};
-
 }  // namespace
 
 /// Loads the segments of one log in order. Lives in the loading task.
@@ -135,7 +133,8 @@ private:
     Task<Status> recover(size_t index) {
         CHECK(!damaged_, "no segment after a torn batch is loaded");
         const LeaderEpochs before = log_.epochs.table();
-        EpochFeeder epochs(log_.epochs.loading(), true, found_.log_start, plan_.verified_epochs_end);
+        EpochFeeder epochs(log_.epochs.loading(), true, found_.log_start,
+                           plan_.verified_epochs_end);
         // What preallocation left behind them: where the next segment goes on, or the log was known to
         // end. A torn end of the last one goes whatever it holds.
         const bool last = index + 1 == log_.segments.size();
@@ -199,7 +198,8 @@ private:
         const SegmentLimits limits = segment_limits(log_.state.config());
         SegmentIndexes rebuilt(segment->base(), limits.index_bytes);
         ActiveSegment scratch(rebuilt, limits, WallTime{0});
-        EpochFeeder epochs(log_.epochs.loading(), in_doubt, found_.log_start, plan_.verified_epochs_end);
+        EpochFeeder epochs(log_.epochs.loading(), in_doubt, found_.log_start,
+                           plan_.verified_epochs_end);
         SoundWalk walk = log_.reader.walk(sealed_whole(segment, limit_of(index)));
         uint64_t behind = 0;
         for (;;) {
@@ -237,7 +237,7 @@ private:
         const auto& aborted = segment->indexes().transactions().entries();
         const Offset last_marker = aborted.empty() ? kNoOffset : aborted.back().last;
         if (segment->size() == 0 && aborted.empty()) co_return Status();
-        CountBatches nothing;
+        SkipBatches nothing;
         const OffsetIndex::Entry entry = segment->indexes().offsets().last();
         CO_TRY(const SegmentEnd end,
                co_await scan_segment(*segment, entry.position, BatchCursor::Crc::check, nothing));

@@ -22,6 +22,18 @@ private:
     BatchVisitor* next_;
 };
 
+/// Where the zeros begin behind a batch that ends at `filled`, if the lengths lead there from the corrupt batch at `from`.
+Task<Result<std::optional<uint64_t>>> find_reserved(Segment& segment,
+                                                    uint64_t from,
+                                                    Offset filled) {
+    SkipBatches nothing;
+    CO_TRY(const SegmentEnd end,
+           co_await scan_segment(segment, from, BatchCursor::Crc::skip, nothing));
+    if (!end.damage || end.position == from || end.offset != filled) co_return std::nullopt;
+    CO_TRY(const bool is_unused, co_await has_zeros_only(segment, end.position));
+    co_return is_unused ? std::optional(end.position) : std::nullopt;
+}
+
 }  // namespace
 
 Segment::Segment(FileSystem& files,
@@ -184,9 +196,13 @@ Task<Result<SegmentEnd>> Segment::recover(BatchVisitor* visitor, Offset keep_bel
         if (unused) end.damage.reset();
         torn = torn || unused;
     }
-    if (torn) CO_TRY_STATUS(co_await file_.truncate(end.position));
     SegmentExtent found = extent();
     found.bytes = torn ? end.position : status.size;
+    if (end.damage && !torn) {
+        CO_TRY(const auto reserved, co_await find_reserved(*this, end.position, filled));
+        found.bytes = reserved.value_or(found.bytes);
+    }
+    if (found.bytes < status.size) CO_TRY_STATUS(co_await file_.truncate(found.bytes));
     active_.resume(found);
     co_return end;
 }

@@ -28,6 +28,11 @@ protected:
     ~BatchVisitor() = default;
 };
 
+class SkipBatches final : public BatchVisitor {
+public:
+    void visit(const BatchView& /*batch*/, uint64_t /*position*/) override {}
+};
+
 /// Visits the whole batches from position `from` to `limit` or the end. A batch whose offsets go
 /// back, or cannot be in this segment, counts as corrupt.
 Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment,

@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "storage/directory/kept_folder.h"
 #include "tests/unit/storage/damage_bench.h"
 #include "tests/unit/storage/restart_bench.h"
 
@@ -237,6 +238,61 @@ TEST(MissingRecords, AnAcceptedLossIsReportedOnceAndConsumersGetTheRest) {
     }
 }
 
+/// Sets the log aside, and removes one of its segments there.
+KeptLog remove_in_trash(StoppedLog& bench, size_t index) {
+    bench.start();
+    KeptLog kept{bench.log().name(), {}, KeepReason::deleted, kDirectory};
+    kept.topic_id.bytes[0] = 5;
+    EXPECT_TRUE(bench.bench.run(bench.store->set_aside(bench.log(), kept)));
+    const auto lacks_records = [&] {
+        return bench.bench.run(read_kept_log(bench.ports().files, kept)).value().lacks_records;
+    };
+    EXPECT_FALSE(lacks_records());
+    bench.remove(join_path(kept_path(kept), offset_file_name(bench.bases[index], kLogSuffix)));
+    EXPECT_TRUE(lacks_records());
+    return kept;
+}
+
+TEST(MissingRecords, ASegmentThatIsRemovedInTheTrashIsMissingAfterTheRestore) {
+    for (const size_t which : {0UZ, 2UZ, SIZE_MAX}) {
+        StoppedLog bench;
+        const size_t index = std::min(which, bench.last());
+        const KeptLog kept = remove_in_trash(bench, index);
+        ASSERT_TRUE(bench.bench.run(bench.store->restore_log(kept, kept.name)));
+        bench.expect_missing(bench.bases[index], bench.bases[index + 1]);
+    }
+}
+
+TEST(MissingRecords, TheSoleCopyLeavesTheTrashWithWhatItHas) {
+    for (const size_t index : {0UZ, 2UZ}) {
+        StoppedLog bench;
+        const KeptLog kept = remove_in_trash(bench, index);
+        ASSERT_TRUE(bench.bench.run(bench.store->restore_log(kept, kept.name, bench.config)));
+        EXPECT_EQ(bench.consumed(), bench.all_but(bench.bases[index], bench.bases[index + 1]));
+        ASSERT_EQ(bench.damages.size(), 1U);
+        EXPECT_TRUE(bench.damages[0].what.contains("are lost")) << bench.damages[0].what;
+    }
+}
+
+TEST(MissingRecords, AReplayDoesNotBeginASegmentThatItCannotFinish) {
+    DamageBench bench;
+    bench.config.segment_bytes = 1 << 20;
+    bench.settings.direct_write_min_bytes = 8192;
+    bench.settings.checkpoint_interval = std::chrono::hours(1);
+    bench.start();
+    Log& log = bench.create("t");
+    append_durably(bench, log, {"only the journal has this"});
+    for (int i = 0; i < 8; ++i) append_durably(bench, log, {std::string(40'000, 'd')});
+    const Offset end = log.log_end();
+    bench.kill();
+    ASSERT_TRUE(bench.bench.disk().unlink(bench.path_of(offset_file_name(Offset{0}, kLogSuffix))));
+    ASSERT_NO_FATAL_FAILURE(bench.start());
+    const auto missing = missing_records(*bench.find("t"));
+    ASSERT_TRUE(missing);
+    EXPECT_EQ(missing->first, Offset{0});
+    EXPECT_EQ(missing->end, end);
+}
+
 TEST(MissingRecords, ATieredLogMovesOnlyItsLocalStart) {
     StoppedLog bench;
     bench.config.tiering.is_enabled = true;
@@ -290,6 +346,17 @@ TEST(RebuiltIndexes, NoOperationThatFailsDuringAStartIsDamageAtTheNextOne) {
         bench.expect_missing(Offset{0}, Offset{0});
         EXPECT_TRUE(bench.damages.empty()) << bench.damages.front().what;
     }
+}
+
+TEST(DamagedRange, ReservedSpaceBehindACorruptBatchIsFreed) {
+    StoppedLog bench;
+    const std::string whole = bench.contents(bench.file(0));
+    bench.bench.disk().put(bench.file(0), whole + std::string(300, '\0'));
+    ASSERT_TRUE(bench.flip(bench.file(0), 18 * 8));
+    bench.start();
+    EXPECT_EQ(bench.contents(bench.file(0)).size(), whole.size());
+    EXPECT_EQ(bench.found(Damage::Kind::batch), 1U);
+    EXPECT_EQ(bench.read_wrongly(bench.log(), bench.wanted, Offset{1}, 1), "");
 }
 
 TEST(DamagedRange, ABatchThatClaimsTheDamagedOffsetDoesNotEndIt) {
