@@ -30,8 +30,10 @@ ottla_module(storage
         upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
     UNIT upkeep/batch_filter.cc upkeep/cleaner_lease.cc upkeep/cleaner_pool.cc upkeep/cleaning.cc upkeep/cleaning_plan.cc
         upkeep/log_cleaner.cc upkeep/offset_map.cc
-    UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc directory/found_logs.cc
+    UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc
         directory/known_logs.cc directory/log_directory.cc directory/log_remover.cc directory/log_store.cc
         directory/meta_properties.cc directory/shard_directory.cc
+    UNIT directory/directory_catalogues.cc directory/directory_state.cc directory/found_logs.cc
+        directory/leftover_folders.cc directory/replayed_journals.cc
     UNIT directory/journaled_log.cc directory/log_replay.cc directory/recovery.cc directory/replay_plan.cc
         directory/replayed_file.cc)

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a start knows of each log before anybody opens it: from the catalogues and the journals; where they
-// say nothing, as behind Kafka, from the checkpoint files and the log's own folder.
-#include <fmt/format.h>
+#include "storage/directory/found_logs.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "ottla/fan_out.h"
 #include "storage/directory/kept_folder.h"
-#include "storage/directory/log_directory.h"
 #include "storage/directory/recovery.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/atomic_file.h"
@@ -25,42 +22,60 @@ Offset value_of(const OffsetCheckpoint& entries, const TopicPartition& log) {
     return at == entries.end() ? kNoOffset : at->second;
 }
 
-}  // namespace
+class LogFinder {
+public:
+    LogFinder(Ports ports, DirectoryState& state, const KnownLogs& known, const Recovery& recovery)
+        : ports_(ports), state_(state), known_(known), recovery_(recovery) {}
 
-Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
-    const Recovery& recovery = *recovery_;
-    logs_.clear();
-    kept_.clear();
+    Task<Status> find_logs(std::span<const DirectoryEntry> entries);
+    Task<Status> find_copies(std::span<const DirectoryEntry> entries);
+    FoundLogs take() { return std::move(found_); }
+
+private:
+    void note_absent_logs();
+    [[nodiscard]] bool look_up(FoundLog& found) const;
+    Task<Status> read_checkpoints(std::vector<FoundLog*> unknown);
+    Task<Status> read_topic_id(FoundLog& found);
+
+    Ports ports_;
+    DirectoryState& state_;
+    const KnownLogs& known_;
+    const Recovery& recovery_;
+    FoundLogs found_;
+};
+
+Task<Status> LogFinder::find_logs(std::span<const DirectoryEntry> entries) {
     for (const DirectoryEntry& entry : entries) {
         if (!entry.is_directory) continue;
         const auto name = parse_log_directory(entry.name);
         if (name && name->kind != LogDirectoryKind::log) {
-            if (auto kept = parse_kept_folder(path_, entry.name)) kept_.push_back(*std::move(kept));
+            if (auto kept = parse_kept_folder(state_.path(), entry.name))
+                found_.kept.push_back(*std::move(kept));
         }
         if (!name || name->kind != LogDirectoryKind::log || name->log.topic == kMetadataTopic) {
             continue;
         }
         FoundLog found;
         found.name = name->log;
-        found.log_dir = path_;
-        found.clean = clean_;
-        logs_.push_back(std::move(found));
+        found.log_dir = state_.path();
+        found.clean = state_.was_clean();
+        found_.logs.push_back(std::move(found));
     }
-    std::sort(logs_.begin(), logs_.end(),
+    std::sort(found_.logs.begin(), found_.logs.end(),
               [](const FoundLog& a, const FoundLog& b) { return a.name < b.name; });
     note_absent_logs();
     // On a file system that ignores case, such a name can lead to the folder of another log.
-    for (FoundLog& log : std::exchange(absent_, {})) {
-        const auto folder = co_await ports_.files.status(file(log_directory_name(log.name)));
-        if (!folder) absent_.push_back(std::move(log));
+    for (FoundLog& log : std::exchange(found_.absent, {})) {
+        const auto folder = co_await ports_.files.status(state_.file(log_directory_name(log.name)));
+        if (!folder) found_.absent.push_back(std::move(log));
     }
     std::vector<FoundLog*> unknown;
-    for (FoundLog& log : logs_) {
-        if (!look_up(log, recovery)) unknown.push_back(&log);
+    for (FoundLog& log : found_.logs) {
+        if (!look_up(log)) unknown.push_back(&log);
     }
     if (!unknown.empty()) CO_TRY_STATUS(co_await read_checkpoints(std::move(unknown)));
-    for (FoundLog& log : logs_) {
-        const ReplayedLog* const replayed = recovery.find(log.name);
+    for (FoundLog& log : found_.logs) {
+        const ReplayedLog* const replayed = recovery_.find(log.name);
         if (replayed == nullptr) continue;
         log.absent_segments = replayed->absent_segments;
         log.tiered_start =
@@ -77,26 +92,27 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     co_return Status();
 }
 
-void LogDirectory::note_absent_logs() {
+void LogFinder::note_absent_logs() {
     for (const TopicPartition& name : known_.names()) {
-        if (std::ranges::binary_search(logs_, name, {}, &FoundLog::name)) continue;
-        const KnownLogs::Entry known = known_.of_quiet(name, recovery_->gone());
+        if (std::ranges::binary_search(found_.logs, name, {}, &FoundLog::name)) continue;
+        const KnownLogs::Entry known = known_.of_quiet(name, recovery_.gone());
         if (known == nullptr ||
             known->recovery_point <= known->tiered_start.value_or(known->log_start))
             continue;
-        FoundLog log{.name = name, .log_dir = path_, .clean = clean_};
-        if (look_up(log, *recovery_)) absent_.push_back(std::move(log));
+        FoundLog log{.name = name, .log_dir = state_.path(), .clean = state_.was_clean()};
+        if (look_up(log)) found_.absent.push_back(std::move(log));
     }
 }
 
 /// What catalogue and journal say about it; false: neither does.
-bool LogDirectory::look_up(FoundLog& found, const Recovery& recovery) const {
-    const ReplayedLog* const replayed = recovery.find(found.name);
+bool LogFinder::look_up(FoundLog& found) const {
+    const ReplayedLog* const replayed = recovery_.find(found.name);
     const auto known =
-        replayed != nullptr ? replayed->known : known_.of_quiet(found.name, recovery.gone());
+        replayed != nullptr ? replayed->known : known_.of_quiet(found.name, recovery_.gone());
     // The journal has entries of a log from when it was opened on.
-    found.complete = is_guarded() && (replayed != nullptr || (known != nullptr && known->complete));
-    if (is_guarded() && replayed != nullptr) found.end = replayed->end;
+    found.complete =
+        state_.is_guarded() && (replayed != nullptr || (known != nullptr && known->complete));
+    if (state_.is_guarded() && replayed != nullptr) found.end = replayed->end;
     if (known == nullptr) {
         const bool created = replayed != nullptr && replayed->created;
         if (created) found.topic_id = replayed->topic_id;
@@ -116,20 +132,15 @@ bool LogDirectory::look_up(FoundLog& found, const Recovery& recovery) const {
     return true;
 }
 
-Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
-    CO_TRY(const auto points, co_await read_checkpoint(kRecoveryPointFile));
-    CO_TRY(const auto starts, co_await read_checkpoint(kLogStartFile));
-    CO_TRY(const auto watermarks, co_await read_checkpoint(kHighWatermarkFile));
-    CO_TRY(const auto cleaned, co_await read_checkpoint(kCleanerOffsetFile));
-    // After a clean stop only the sums vouch for the catalogues, and for the sums the clean-shutdown file.
-    const auto is_damaged = [this](std::string_view name) {
-        return std::ranges::count(damage_, file(name), &Damage::path) != 0;
-    };
-    const bool is_unvouched =
-        clean_ && (is_damaged(kDirectorySumsFile) || is_damaged(kCleanShutdownFile));
+Task<Status> LogFinder::read_checkpoints(std::vector<FoundLog*> unknown) {
+    CO_TRY(const auto points, co_await state_.read_checkpoint(kRecoveryPointFile));
+    CO_TRY(const auto starts, co_await state_.read_checkpoint(kLogStartFile));
+    CO_TRY(const auto watermarks, co_await state_.read_checkpoint(kHighWatermarkFile));
+    CO_TRY(const auto cleaned, co_await state_.read_checkpoint(kCleanerOffsetFile));
+    const bool is_unvouched = state_.is_unvouched();
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
-        if (!is_guarded() || !known_.is_damaged())
+        if (!state_.is_guarded() || !known_.is_damaged())
             found->recovery_point = value_of(points, found->name);
         found->snapshot_lost = known_.is_damaged() || is_unvouched;
         found->log_start = value_of(starts, found->name);
@@ -141,36 +152,59 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
     co_return co_await std::move(reading);
 }
 
-Task<Status> LogDirectory::read_topic_id(FoundLog& found) {
-    const std::string metadata =
-        join_path(file(log_directory_name(found.name)), kPartitionMetadataFile);
-    const auto text = co_await read_file(ports_.files, metadata, kMostMetadata);
+Task<Status> LogFinder::read_topic_id(FoundLog& found) {
+    const std::string name = join_path(log_directory_name(found.name), kPartitionMetadataFile);
+    const auto text = co_await read_file(ports_.files, state_.file(name), kMostMetadata);
     if (!text && text.error().code == ErrorCode::not_found)
         co_return Status();  // Before Kafka 2.8.
     if (!text) co_return std::unexpected(text.error());
     const auto id = parse_partition_metadata(text->text());
-    if (!id && clean_) {
-        damage_.push_back({Damage::Kind::state, metadata, 0,
-                           fmt::format("{}: {}; identifying the topic by the directory name "
-                                       "instead",
-                                       metadata, id.error().detail)});
+    if (!id && state_.was_clean()) {
+        state_.note_damage(
+            name, id.error().detail + "; identifying the topic by the directory name instead");
     }
     found.topic_id = id.value_or(Uuid{});
     co_return Status();
 }
 
-Task<Status> LogDirectory::find_copies(std::vector<DirectoryEntry> entries) {
-    copies_.clear();
+Task<Status> LogFinder::find_copies(std::span<const DirectoryEntry> entries) {
     for (const DirectoryEntry& entry : entries) {
         const auto name = entry.is_directory ? parse_log_directory(entry.name) : std::nullopt;
         if (!name || name->kind != LogDirectoryKind::future) continue;
-        FoundCopy copy{name->log, {}, path_, file(entry.name)};
+        FoundCopy copy{name->log, {}, state_.path(), state_.file(entry.name)};
         const std::string metadata = join_path(copy.path, kPartitionMetadataFile);
         const auto text = co_await read_file(ports_.files, metadata, kMostMetadata);
         if (text) copy.topic_id = parse_partition_metadata(text->text()).value_or(Uuid{});
-        copies_.push_back(std::move(copy));
+        found_.copies.push_back(std::move(copy));
     }
     co_return Status();
+}
+
+}  // namespace
+
+Task<Result<FoundLogs>> find_logs(Ports ports,
+                                  DirectoryState& state,
+                                  const KnownLogs& known,
+                                  const Recovery& recovery) {
+    CO_TRY(const auto entries, co_await ports.files.list(state.path()));
+    LogFinder finder(ports, state, known, recovery);
+    CO_TRY_STATUS(co_await finder.find_logs(entries));
+    CO_TRY_STATUS(co_await finder.find_copies(entries));
+    co_return finder.take();
+}
+
+std::vector<LogCheckpoint> checkpoints_of(std::span<const FoundLog> logs) {
+    std::vector<LogCheckpoint> all;
+    for (const FoundLog& log : logs) {
+        LogCheckpoint checkpoint;
+        checkpoint.name = log.name;
+        checkpoint.recovery_point = std::max(log.recovery_point, Offset{0});
+        checkpoint.log_start = log.tiered_start.value_or(log.log_start);
+        checkpoint.high_watermark = std::max(log.high_watermark, Offset{0});
+        checkpoint.cleaned = log.cleaned;
+        all.push_back(std::move(checkpoint));
+    }
+    return all;
 }
 
 }  // namespace ottla::storage
