@@ -13,7 +13,7 @@
 namespace ottla::storage {
 
 /// Without a proof that nobody else has been here they are worth nothing: the guard folder after a crash,
-/// after a clean stop the sums of that stop, which name them all. A copy has a proof of its own.
+/// after a clean stop the checksums of that stop, which name them all. A copy has a proof of its own.
 Task<Result<KnownLogs>> read_catalogues(FileSystem& files,
                                         DirectoryState& state,
                                         std::span<const DirectoryEntry> entries,
@@ -28,7 +28,7 @@ Task<Result<KnownLogs>> read_catalogues(FileSystem& files,
         co_return known;
     }
     std::vector<std::string> summed;
-    for (const auto& [name, sum] : state.sums().files) {
+    for (const auto& [name, sum] : state.checksums().files) {
         if (is_catalogue_file(StateLocation::hidden(state.path()).name_of(name)))
             summed.push_back(name);
     }
@@ -39,7 +39,7 @@ Task<Result<KnownLogs>> read_catalogues(FileSystem& files,
         const std::string relative = path.substr(state.path().size() + 1);
         CO_TRY(const Buffer bytes, co_await read_file(files, path, kMaxCatalogueBytes));
         auto parsed = parse_catalogue(bytes);
-        const bool said = state.is_guarded() || state.sums().agrees(name, bytes.text());
+        const bool said = state.is_guarded() || state.checksums().agrees(name, bytes.text());
         if (parsed && said && parsed->directory_id == state.served().directory_id) {
             if (parsed->damage)
                 state.note_damage(relative,

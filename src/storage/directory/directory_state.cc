@@ -17,8 +17,8 @@
 namespace ottla::storage {
 namespace {
 
-constexpr uint64_t kMostProperties = 64ULL * 1024;
-constexpr uint64_t kMostCheckpoint = 256ULL * 1024 * 1024;
+constexpr uint64_t kMaxPropertiesBytes = 64ULL * 1024;
+constexpr uint64_t kMaxCheckpointBytes = 256ULL * 1024 * 1024;
 
 std::string clean_shutdown_text(BrokerEpoch epoch) {
     JsonWriter out;
@@ -57,12 +57,13 @@ std::vector<std::string> catalogues_among(const StateLocation& location,
 std::string DirectoryState::file(std::string_view name) const { return join_path(path_, name); }
 
 ServedDirectory DirectoryState::served() const {
-    return {path_, meta_ ? meta_->directory_id : Uuid{}, sums_.generation_id, {}, syncs_.state()};
+    return {
+        path_, meta_ ? meta_->directory_id : Uuid{}, checksums_.generation_id, {}, syncs_.state()};
 }
 
 Task<Status> DirectoryState::read() {
     const auto properties =
-        co_await read_file(ports_.files, file(kMetaPropertiesFile), kMostProperties);
+        co_await read_file(ports_.files, file(kMetaPropertiesFile), kMaxPropertiesBytes);
     if (properties) {
         auto parsed = parse_meta_properties(properties->text());
         if (!parsed) {
@@ -80,17 +81,17 @@ Task<Status> DirectoryState::read() {
     CO_TRY(guard_, co_await find_guard(ports_.files, path_, entries));
     if (empty_) guard_.state = GuardState::none;
     const auto shutdown =
-        co_await read_file(ports_.files, file(kCleanShutdownFile), kMostProperties);
+        co_await read_file(ports_.files, file(kCleanShutdownFile), kMaxPropertiesBytes);
     clean_ = shutdown.has_value() && !empty_;
     previous_broker_epoch_ = clean_ ? parse_clean_shutdown(shutdown->text()) : BrokerEpoch{-1};
     const std::string_view shutdown_text = clean_ ? shutdown->text() : "";
-    CO_TRY_STATUS(co_await read_sums(shutdown_text));
+    CO_TRY_STATUS(co_await read_checksums(shutdown_text));
     // One that is gone is told as that, by whoever needs it (raft/format.h).
     if (!meta_) co_return Status();
     CO_TRY(const FileStatus status, co_await ports_.files.status(file(kMetaPropertiesFile)));
     formatted_ = status.modified;
     is_copy_ = (guard_.state == GuardState::visible && !ours_) ||
-               (is_guarded() && sums_.formatted.value_or(formatted_) != formatted_);
+               (is_guarded() && checksums_.formatted.value_or(formatted_) != formatted_);
     if (!ours_) co_return Status();
     CO_TRY(const bool is_replaced, co_await has_replaced_files(entries));
     if (is_replaced) {
@@ -101,7 +102,7 @@ Task<Status> DirectoryState::read() {
         CO_TRY_STATUS(co_await discard(StaleState::proofs));
         co_return co_await read();
     }
-    if (sums_.agrees(kMetaPropertiesFile, properties->text())) co_return Status();
+    if (checksums_.agrees(kMetaPropertiesFile, properties->text())) co_return Status();
     co_return fail(
         ErrorCode::corrupt,
         fmt::format("{}: checksum mismatch (recorded in {}): the file is corrupt or was edited by "
@@ -109,19 +110,19 @@ Task<Status> DirectoryState::read() {
                     file(kMetaPropertiesFile), kDirectorySumsFile, file(kDirectorySumsFile)));
 }
 
-/// Whether the visible files are others than those for which `sums_` were written. One file that differs is
+/// Whether the visible files are others than those for which `checksums_` were written. One file that differs is
 /// corruption, unless it is the stamp of a clean stop, whose loss costs only a scan.
 Task<Result<bool>> DirectoryState::has_replaced_files(std::span<const DirectoryEntry> entries) {
     std::set<std::string_view> changed;
     size_t missing = 0;
     for (const std::string_view name :
          {kMetaPropertiesFile, kStampFile, kRecoveryPointFile, kLogStartFile, kHighWatermarkFile}) {
-        if (!sums_.files.contains(name)) continue;
+        if (!checksums_.files.contains(name)) continue;
         // The stamp alone decides for the checkpoint files, which are large.
         const bool is_checkpoint = name != kMetaPropertiesFile && name != kStampFile;
-        if (is_checkpoint && sums_.files.contains(kStampFile)) continue;
-        const auto text = co_await read_file(ports_.files, file(name), kMostCheckpoint);
-        if (text && !sums_.agrees(name, text->text())) changed.insert(name);
+        if (is_checkpoint && checksums_.files.contains(kStampFile)) continue;
+        const auto text = co_await read_file(ports_.files, file(name), kMaxCheckpointBytes);
+        if (text && !checksums_.agrees(name, text->text())) changed.insert(name);
         if (!text && text.error().code == ErrorCode::not_found) {
             if (!is_checkpoint) changed.insert(name);
             ++missing;
@@ -134,7 +135,7 @@ Task<Result<bool>> DirectoryState::has_replaced_files(std::span<const DirectoryE
             return name && name->log.topic != kMetadataTopic;
         };
         const bool is_stamped_otherwise =
-            !sums_.files.contains(kStampFile) &&
+            !checksums_.files.contains(kStampFile) &&
             (std::ranges::count(entries, kStampFile, &DirectoryEntry::name) > 0 ||
              std::ranges::none_of(entries, is_topic));
         co_return changed.size() + missing > 1 || is_stamped_otherwise;
@@ -163,8 +164,9 @@ bool DirectoryState::is_unvouched() const {
 
 void DirectoryState::note_journals(bool has_any) { clean_ = clean_ && !is_guarded() && !has_any; }
 
-Task<Status> DirectoryState::read_sums(std::string_view shutdown) {
-    const auto text = co_await read_file(ports_.files, file(kDirectorySumsFile), kMostProperties);
+Task<Status> DirectoryState::read_checksums(std::string_view shutdown) {
+    const auto text =
+        co_await read_file(ports_.files, file(kDirectorySumsFile), kMaxPropertiesBytes);
     const bool is_there = text && !empty_;
     auto parsed = is_there ? parse_directory_sums(text->text()) : fail(ErrorCode::not_found);
     if (is_there && !parsed) note_damage(kDirectorySumsFile, parsed.error().detail);
@@ -180,8 +182,8 @@ Task<Status> DirectoryState::read_sums(std::string_view shutdown) {
     metadata_end_ = was_closed && ours_ ? parsed->metadata : std::nullopt;
     has_lost_guard_ = parsed && !clean_ && !is_guarded();
     if (has_lost_guard_ && parsed->files.contains(kStampFile)) {
-        const auto stamp = co_await read_file(ports_.files, file(kStampFile), kMostProperties);
-        // A first start writes the sums before it makes the guard.
+        const auto stamp = co_await read_file(ports_.files, file(kStampFile), kMaxPropertiesBytes);
+        // A first start writes the checksums before it makes the guard.
         has_lost_guard_ = parsed->stopped || !stamp || !parsed->agrees(kStampFile, stamp->text());
         if (!stamp && stamp.error().code == ErrorCode::not_found) {
             warnings_.push_back(fmt::format(
@@ -191,22 +193,22 @@ Task<Status> DirectoryState::read_sums(std::string_view shutdown) {
         }
     }
     if (ours_) {
-        sums_ = *std::move(parsed);
+        checksums_ = *std::move(parsed);
     } else {
-        sums_ = {.generation_id = random_id(ports_.runtime)};
+        checksums_ = {.generation_id = random_id(ports_.runtime)};
     }
     co_return Status();
 }
 
 /// Of the checkpoint files as they are now, with a new stamp; `stopped`: after the clean-shutdown file.
-Task<Status> DirectoryState::write_sums(bool stopped, std::optional<MetadataEnd> metadata) {
-    DirectorySums sums;
-    sums.generation_id = sums_.generation_id;
-    sums.metadata = metadata;
-    sums.formatted = formatted_;
+Task<Status> DirectoryState::write_checksums(bool stopped, std::optional<MetadataEnd> metadata) {
+    DirectorySums checksums;
+    checksums.generation_id = checksums_.generation_id;
+    checksums.metadata = metadata;
+    checksums.formatted = formatted_;
     const Buffer stamp = Buffer::copy_of(to_string(random_id(ports_.runtime)) + "\n");
     CO_TRY_STATUS(co_await syncs_.write_file(file(kStampFile), stamp));
-    sums.files.emplace(kStampFile, sum_of(stamp.span()));
+    checksums.files.emplace(kStampFile, sum_of(stamp.span()));
     std::vector<std::string> names{std::string(kMetaPropertiesFile)};
     if (stopped) {
         CO_TRY(const auto entries, co_await ports_.files.list(path_));
@@ -218,24 +220,24 @@ Task<Status> DirectoryState::write_sums(bool stopped, std::optional<MetadataEnd>
         }
     }
     for (const std::string& name : names) {
-        const auto text = co_await read_file(ports_.files, file(name), kMostCheckpoint);
-        if (text) sums.files.emplace(name, sum_of(text->span()));
+        const auto text = co_await read_file(ports_.files, file(name), kMaxCheckpointBytes);
+        if (text) checksums.files.emplace(name, sum_of(text->span()));
     }
     if (stopped) {
         CO_TRY(const FileStatus stop, co_await ports_.files.status(file(kCleanShutdownFile)));
-        sums.stopped = stop.modified;
+        checksums.stopped = stop.modified;
     }
-    Buffer text = Buffer::copy_of(to_text(sums));
+    Buffer text = Buffer::copy_of(to_text(checksums));
     co_return co_await syncs_.replace_file(file(kDirectorySumsFile), text);
 }
 
 /// A missing file is an empty one, and so is a damaged one: what they say can be found again.
 Task<Result<OffsetCheckpoint>> DirectoryState::read_checkpoint(std::string_view name) {
-    const auto text = co_await read_file(ports_.files, file(name), kMostCheckpoint);
+    const auto text = co_await read_file(ports_.files, file(name), kMaxCheckpointBytes);
     if (!text && text.error().code == ErrorCode::not_found) co_return OffsetCheckpoint{};
     if (!text) co_return std::unexpected(text.error());
     auto parsed = parse_offset_checkpoint(text->text());
-    const bool agrees = !clean_ || sums_.agrees(name, text->text());
+    const bool agrees = !clean_ || checksums_.agrees(name, text->text());
     if (parsed && agrees) co_return *std::move(parsed);
     if (clean_) {
         note_damage(name, parsed ? "checksum mismatch; ignoring the file"
@@ -273,12 +275,12 @@ Task<Status> DirectoryState::enter_guard(Buffer recovered) {
 
 Task<Status> DirectoryState::begin_serving(Buffer recovered) {
     // The directory's generation is known before the guard vouches for it.
-    if (!ours_) CO_TRY_STATUS(co_await write_sums(false));
+    if (!ours_) CO_TRY_STATUS(co_await write_checksums(false));
     if (guard_.state == GuardState::none) CO_TRY_STATUS(co_await enter_guard(std::move(recovered)));
     CO_TRY_STATUS(co_await remove_file(ports_.files, file(kCleanShutdownFile)));
     CO_TRY_STATUS(co_await syncs_.sync_folder(path_));
-    if (!ours_ || (sums_.formatted == formatted_ && !has_wrong_stamp_)) co_return Status();
-    const Status written = co_await write_sums(false);
+    if (!ours_ || (checksums_.formatted == formatted_ && !has_wrong_stamp_)) co_return Status();
+    const Status written = co_await write_checksums(false);
     // A full disk must still serve. The next start writes them.
     co_return !written && written.error().code == ErrorCode::no_space ? Status() : written;
 }
@@ -315,7 +317,7 @@ Task<Status> DirectoryState::close(BrokerEpoch broker_epoch, std::optional<Metad
     Buffer text = Buffer::copy_of(clean_shutdown_text(broker_epoch));
     CO_TRY_STATUS(co_await syncs_.replace_file(file(kCleanShutdownFile), text));
     CO_TRY_STATUS(co_await write_visible_catalogues(syncs_, path_));
-    CO_TRY_STATUS(co_await write_sums(true, metadata));
+    CO_TRY_STATUS(co_await write_checksums(true, metadata));
     co_return co_await lower_guard(syncs_, path_);
 }
 

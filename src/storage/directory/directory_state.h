@@ -47,16 +47,16 @@ public:
     [[nodiscard]] bool is_empty() const { return empty_; }
     [[nodiscard]] bool has_only_lock() const { return only_lock_; }
     [[nodiscard]] bool was_clean() const { return clean_; }
-    /// The guard, or the sums of a clean stop, prove that nobody but Ottla has been here.
+    /// The guard, or the checksums of a clean stop, prove that nobody but Ottla has been here.
     [[nodiscard]] bool was_ours() const { return is_guarded() || ours_; }
     /// The guard was found in a copy of the directory.
     [[nodiscard]] bool is_copy() const { return is_copy_; }
-    /// The sums of an earlier run are there, but neither its guard nor its clean-shutdown file.
+    /// The checksums of an earlier run are there, but neither its guard nor its clean-shutdown file.
     [[nodiscard]] bool has_lost_guard() const { return has_lost_guard_; }
-    /// After a clean stop only the sums vouch for the catalogues, and the clean-shutdown file for the sums. One of
+    /// After a clean stop only the checksums vouch for the catalogues, and the clean-shutdown file for the checksums. One of
     /// the two is damaged.
     [[nodiscard]] bool is_unvouched() const;
-    [[nodiscard]] const DirectorySums& sums() const { return sums_; }
+    [[nodiscard]] const DirectorySums& checksums() const { return checksums_; }
     [[nodiscard]] const std::optional<MetadataEnd>& metadata_end() const { return metadata_end_; }
     [[nodiscard]] BrokerEpoch previous_broker_epoch() const {
         return clean_ ? previous_broker_epoch_ : BrokerEpoch{-1};
@@ -81,14 +81,14 @@ public:
 
 private:
     Task<Result<bool>> has_replaced_files(std::span<const DirectoryEntry> entries);
-    Task<Status> read_sums(std::string_view shutdown);
-    Task<Status> write_sums(bool stopped, std::optional<MetadataEnd> metadata = {});
+    Task<Status> read_checksums(std::string_view shutdown);
+    Task<Status> write_checksums(bool stopped, std::optional<MetadataEnd> metadata = {});
 
     Ports ports_;
     DirectorySync& syncs_;
     const std::string path_;
     std::optional<MetaProperties> meta_;
-    DirectorySums sums_;
+    DirectorySums checksums_;
     Guard guard_;
     std::vector<Damage> damage_;
     std::vector<std::string> warnings_;
@@ -100,12 +100,12 @@ private:
     bool only_lock_ = false;
     bool clean_ = false;
     bool is_copy_ = false;
-    /// The clean-shutdown file has the modification time that `sums_` give it.
+    /// The clean-shutdown file has the modification time that `checksums_` give it.
     bool is_stop_untouched_ = false;
     bool has_lost_guard_ = false;
     /// If it stayed so, damage in one more file would be taken for a restored copy.
     bool has_wrong_stamp_ = false;
-    /// Nobody but Ottla has been here since `sums_` were written.
+    /// Nobody but Ottla has been here since `checksums_` were written.
     bool ours_ = false;
     bool has_cleaner_offsets_ = false;
 };
