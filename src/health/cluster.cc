@@ -33,19 +33,38 @@ std::string subject(std::string_view noun, const Tally& ids) {
     return fmt::format("{}{} {} {}", noun, is_one ? "" : "s", ids.text(), is_one ? "is" : "are");
 }
 
-Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
+Tally fenced_brokers(const ClusterState& state) {
     Tally fenced;
-    for (const auto& broker : cluster.brokers) {
+    for (const auto& broker : state.survey.cluster.brokers) {
         if (broker.is_fenced) fenced.add(std::to_string(broker.broker_id));
     }
-    const int64_t all = std::ssize(cluster.brokers);
+    return fenced;
+}
+
+/// A drain copies each replica from its leader to a live broker that has none of that partition.
+std::string advice_for_lost_broker(const PartitionCounts& partitions,
+                                   int64_t live,
+                                   const std::string& broker) {
+    if (partitions.max_incomplete_factor > live) {
+        return fmt::format(
+            "replace it: its replicas cannot move elsewhere, because a partition needs {} brokers "
+            "and only {} {} live",
+            partitions.max_incomplete_factor, live, live == 1 ? "is" : "are");
+    }
+    return fmt::format(
+        "replace it, or run `ottla broker drain {}`{}", broker,
+        partitions.offline.count > 0 ? " for the partitions that have a leader" : "");
+}
+
+Check check_brokers(const ClusterState& state) {
+    const Tally fenced = fenced_brokers(state);
+    const int64_t all = std::ssize(state.survey.cluster.brokers);
     const std::string live = fmt::format("{} of {} are live", all - fenced.count, all);
     if (fenced.count == 0) return {"brokers", Verdict::good, live};
     return {"brokers", Verdict::weak, fmt::format("{}; fenced: {}", live, fenced.text()),
             subject("Broker", fenced) + " down or fenced",
-            fmt::format("read the broker's log and start it again; if it is gone for good, replace "
-                        "it, or run `ottla broker drain {}`",
-                        fenced.names.front())};
+            "read the broker's log and start it again; if it is gone for good, " +
+                advice_for_lost_broker(state.partitions, all - fenced.count, fenced.names.front())};
 }
 
 Check check_leaders(const Tally& offline) {
@@ -57,7 +76,8 @@ Check check_leaders(const Tally& offline) {
             "last resort, and loses records"};
 }
 
-Check check_replicas(const PartitionCounts& partitions) {
+Check check_replicas(const ClusterState& state) {
+    const PartitionCounts& partitions = state.partitions;
     const Tally& weak = partitions.under_replicated;
     const Tally& rejecting = partitions.under_min_isr;
     if (weak.count == 0) {
@@ -66,13 +86,19 @@ Check check_replicas(const PartitionCounts& partitions) {
             why += "; reassigning " + counted(partitions.reassigning, "partition");
         return {"replicas", Verdict::good, why};
     }
-    const std::string why =
-        partitions_with(weak, "is", "are") + " under-replicated: " + weak.text();
+    std::string why = partitions_with(weak, "is", "are") + " under-replicated: " + weak.text();
     if (rejecting.count == 0) {
-        return {
-            "replicas", Verdict::weak, why, counted(weak.count, "under-replicated partition"),
-            "that is normal for a while after a restart, and while a disk is slow; if it lasts, "
-            "check the followers' network and disks"};
+        std::string title = counted(weak.count, "under-replicated partition");
+        if (partitions.at_min_isr.count > 0) {
+            title += ": one more failure stops writes";
+            why += fmt::format("; one more failure stops writes with acks=all to {}",
+                               counted(partitions.at_min_isr.count, "partition"));
+        }
+        return {"replicas", Verdict::weak, why, title,
+                fenced_brokers(state).count > 0
+                    ? "bring the fenced brokers back, and restart no other broker until then"
+                    : "that is normal for a while after a restart, and while a disk is slow; if it "
+                      "lasts, check the followers' network and disks"};
     }
     return {"replicas", Verdict::broken,
             fmt::format("{}; {} {} below min.insync.replicas: {}", why, rejecting.count,
@@ -193,8 +219,8 @@ std::vector<Check> metadata_checks(const ClusterState& state) {
         voters.why = is_denied ? "this user lacks the ACL Describe on the cluster" : error.detail;
         controller = {"controller", Verdict::unknown, voters.why};
     }
-    return {controller, voters, check_brokers(state.survey.cluster),
-            check_leaders(state.partitions.offline), check_replicas(state.partitions)};
+    return {controller, voters, check_brokers(state), check_leaders(state.partitions.offline),
+            check_replicas(state)};
 }
 
 /// A single node promises no redundancy, and gets no warning.
@@ -325,9 +351,11 @@ Check check_voters(const Quorum& quorum) {
     Tally lagging;
     for (const int32_t id : ids) lagging.add(std::to_string(id));
     const bool has_majority = (all - ids.size()) * 2 > all;
+    const bool has_no_spare = has_majority && (all - ids.size() - 1) * 2 <= all;
     return {"voters", has_majority ? Verdict::weak : Verdict::broken,
             fmt::format("{}; lagging or down: {}", caught_up, lagging.text()),
-            subject("Voter", lagging) + " lagging or down",
+            subject("Voter", lagging) + " lagging or down" +
+                (has_no_spare ? ": one more failure stops the quorum" : ""),
             "if the controller is down, start it again or replace it. To remove it: " +
                 how_to_remove_voter(ids.front())};
 }

@@ -41,7 +41,13 @@ void PartitionCounts::add(std::string_view topic, int32_t index, const Partition
         partition.min_in_sync == 1)
         min_isr_of_one.add(topic, index);
     if (!partition.has_leader) offline.add(topic, index);
-    if (partition.is_under_replicated()) under_replicated.add(topic, index);
+    if (partition.is_under_replicated()) {
+        under_replicated.add(topic, index);
+        max_incomplete_factor =
+            std::max(max_incomplete_factor, static_cast<int64_t>(partition.replication_factor()));
+        if (partition.has_leader && partition.in_sync == partition.min_in_sync)
+            at_min_isr.add(topic, index);
+    }
     if (partition.has_leader &&
         partition.in_sync < std::min(partition.min_in_sync, partition.replication_factor()))
         under_min_isr.add(topic, index);

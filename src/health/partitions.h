@@ -47,6 +47,10 @@ struct PartitionCounts {
     Tally under_replicated;
     /// They reject acks=all, because replicas have failed.
     Tally under_min_isr;
+    /// They have lost replicas, and stop accepting acks=all if they lose one more.
+    Tally at_min_isr;
+    /// Of the under-replicated partitions. A drain needs so many live brokers.
+    int64_t max_incomplete_factor = 0;
     Tally single_replica;
     /// They have three replicas or more, but one is enough for acks=all.
     Tally min_isr_of_one;

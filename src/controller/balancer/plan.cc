@@ -342,10 +342,24 @@ private:
                    known == input_.seen.offline->end() ? input_.now : known->second;
     }
 
+    /// Empty if a repair has a source and a target. `targets` is the number of brokers that take replicas.
+    [[nodiscard]] std::string_view why_irreplaceable(size_t partition, int64_t targets) const {
+        const metadata::Partition& state = *sources_[partition].state;
+        if (state.leader == kNoBroker) return "it has no leader to replicate from";
+        const auto holders =
+            std::ranges::count_if(state.replicas, [this](BrokerId id) { return is_target(id); });
+        return holders < targets ? "" : "no other broker can take it";
+    }
+
     void repair() {
         Plan::GoalStatus& status = plan_.of(Goal::repair);
         const size_t missing = missing_brokers().size();
         const bool is_outage = missing > 0 && missing >= image_.live_brokers().size();
+        const auto targets = std::ranges::count_if(
+            image_.live_brokers(),
+            [this](const metadata::Broker* one) { return is_target(one->id); });
+        std::string promise;
+        std::string obstacle;
         for (const size_t partition : incomplete_) {
             for (const BrokerId broker : sources_[partition].state->replicas) {
                 const Instant since = offline_since(sources_[partition], broker);
@@ -357,15 +371,23 @@ private:
                         "return";
                 } else if (seconds == 0) {
                     evacuate(Goal::repair, partition, broker);
-                } else if (status.waiting.empty()) {
-                    status.waiting =
-                        is_outage
-                            ? "half of the brokers or more are down"
-                            : fmt::format("the offline replicas of broker {} are replaced in {} s",
+                } else if (is_outage) {
+                    obstacle = "half of the brokers or more are down";
+                } else if (const std::string_view why = why_irreplaceable(partition, targets);
+                           !why.empty()) {
+                    if (obstacle.empty())
+                        obstacle =
+                            fmt::format("the replica of {} on broker {} cannot be replaced: {}",
+                                        name_of(partition), broker.value(), why);
+                } else if (promise.empty()) {
+                    promise = fmt::format("offline replicas of broker {} are replaced in {} s",
                                           broker.value(), seconds);
                 }
             }
         }
+        if (status.waiting.empty())
+            status.waiting =
+                promise + (promise.empty() || obstacle.empty() ? "" : ", but ") + obstacle;
         add_steps(Goal::repair);
     }
 

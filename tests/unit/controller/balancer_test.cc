@@ -123,6 +123,23 @@ TEST_F(BalancerTest, ARepairWaitsForItsDelayAndIsCancelledWhenTheReplicaIsBack) 
     EXPECT_EQ(replicas(0), (Ids{1, 2, 3}));
 }
 
+TEST_F(BalancerTest, NoRepairIsAnnouncedThatNoBrokerCanTake) {
+    const auto waiting = [this] {
+        EXPECT_TRUE(pass(100).empty());
+        return balancer->status().goals.at(std::to_underlying(Goal::repair)).waiting;
+    };
+    start("---");
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    fence(3);
+    EXPECT_EQ(waiting(),
+              "the replica of t-0 on broker 3 cannot be replaced: no other broker can take it");
+    fence(3, false);
+    create(assigned("u", {{0, {1, 3}}}));
+    fence(3);
+    EXPECT_THAT(waiting(), testing::StartsWith("offline replicas of broker 3 are replaced in"));
+    EXPECT_THAT(waiting(), HasSubstr(", but the replica of t-0"));
+}
+
 TEST_F(BalancerTest, TheSmallestIsrGoesFirstAndALostTargetIsReplaced) {
     start("-------");
     set("max.moves.per.broker", "1");

@@ -50,9 +50,29 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
         state.partitions.add("t", index, {.replicas = 2, .in_sync = 1});
     EXPECT_EQ(told(state, "leaders"), "good: every partition has a leader");
     EXPECT_EQ(told(state, "replicas"),
-              "weak: 5 partitions are under-replicated: t-0, t-1, t-2, ...");
+              "weak: 5 partitions are under-replicated: t-0, t-1, t-2, ...; one more failure stops "
+              "writes with acks=all to 5 partitions");
     state.partitions.add("t", 5, {.has_leader = false, .replicas = 1});
     EXPECT_EQ(told(state, "leaders"), "broken: 1 partition has no leader: t-5");
+}
+
+TEST(ClusterChecks, ADrainIsAdvisedOnlyIfABrokerCanTakeTheReplicas) {
+    const auto with_broker_3_down = [](int32_t brokers, size_t replicas) {
+        ClusterState state{.quorum = quorum_of({{1, 100'000}, {2, 99'900}, {3, 80'000}})};
+        for (int32_t id = 1; id <= brokers; ++id)
+            state.survey.cluster.brokers.push_back({.broker_id = id, .is_fenced = id == 3});
+        state.partitions.add("t", 0,
+                             {.replicas = replicas, .in_sync = replicas - 1, .min_in_sync = 2});
+        std::string text;
+        for (const Check& check : assess(state).checks) text += check.title + "\n" + check.advice;
+        return text;
+    };
+    EXPECT_FALSE(with_broker_3_down(3, 3).contains("drain"));
+    EXPECT_TRUE(with_broker_3_down(3, 3).contains("needs 3 brokers and only 2 are live"));
+    EXPECT_TRUE(with_broker_3_down(3, 3).contains("one more failure stops writes"));
+    EXPECT_TRUE(with_broker_3_down(3, 3).contains("one more failure stops the quorum"));
+    EXPECT_TRUE(with_broker_3_down(4, 3).contains("ottla broker drain 3"));
+    EXPECT_FALSE(with_broker_3_down(5, 4).contains("stops writes"));
 }
 
 TEST(ClusterChecks, AMoveIsNoFaultAndHidesNone) {
