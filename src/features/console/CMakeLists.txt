@@ -1,7 +1,7 @@
 ottla_module(console PROTOCOL COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc logins.cc record_calls.cc
         change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
-        schema_calls.cc traffic_history.cc
+        schema_calls.cc recent_rates.cc traffic_history.cc
     UNIT command_calls.cc history_calls.cc queue_calls.cc user_client.cc
         history/cluster_events.cc history/event_log.cc history/fault_watcher.cc history/history_file.cc
         history/history_store.cc history/node_sampler.cc history/recorder.cc history/time_series.cc)

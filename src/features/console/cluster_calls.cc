@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that describe the node and its topics. Rows of long lists are arrays, to keep 10,000 topics small.
-#include <cmath>
-
 #include "base/json_writer.h"
 #include "config/internal_topic_names.h"
 #include "contracts/partition_state.h"
 #include "features/console/calls.h"
 
 #include "config/topic_config.h"
+#include "features/console/recent_rates.h"
 #include "metadata/balancer_state.h"
 
 namespace ottla::console {
@@ -15,23 +14,6 @@ namespace ottla::console {
 namespace {
 
 using security::ResourceType;
-
-void write_series(const TrafficHistory::Series& series, JsonWriter& out) {
-    out.open('[');
-    for (const auto field : {&Rates::bytes_in, &Rates::records_in, &Rates::bytes_out}) {
-        out.open('[');
-        for (const Rates& rates : series) out.decimal(rates.*field);
-        out.close(']');
-    }
-    out.close(']');
-}
-
-void write_live_brokers(const TrafficHistory& history, JsonWriter& out) {
-    out.open('[');
-    for (const float count : history.live_brokers())
-        std::isnan(count) ? out.null() : out.number(static_cast<int64_t>(count));
-    out.close(']');
-}
 
 void write_broker(const metadata::Broker& node,
                   bool is_leaving,
@@ -162,31 +144,33 @@ JsonTask call_topic_stats(Calls& calls, Caller& caller, const Json& /*params*/) 
             total[i].bytes_out += (*series)[i].bytes_out;
         }
     }
-    write_series(total, out.close(']').key("history"));
-    write_live_brokers(calls.history(), out.key("brokers"));
+    const RecentRates recent(calls.history(), calls.recorder(), caller.runtime().wall_time());
+    recent.write_total(total, caller.may_describe(ResourceType::cluster, security::kCluster),
+                       out.close(']').key("history"));
+    recent.write_brokers(out.key("brokers"));
     co_return out.close('}').take();
 }
 
-/// One entry for each of `topics`; null if it had no traffic. A last entry has TrafficHistory::live_brokers.
+/// One entry for each of `topics`; null if it is unknown or hidden. A last entry counts the brokers.
 JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params) {
     constexpr size_t kMaxTopics = 200;
     const Json* const names = params.find("topics");
     if (names == nullptr || names->items().size() > kMaxTopics) {
         co_return fail(ErrorCode::invalid_request, "topics must be a list of at most 200 names");
     }
+    const RecentRates recent(calls.history(), calls.recorder(), caller.runtime().wall_time());
     JsonWriter out;
     out.open('[');
     for (const Json& name : names->items()) {
         const metadata::TopicPtr topic = caller.services().metadata.image().topic(name.value());
-        const bool is_visible = topic && caller.may_describe(ResourceType::topic, topic->name);
-        if (const auto* series = is_visible ? calls.history().series(topic->id) : nullptr) {
-            write_series(*series, out);
+        if (topic && caller.may_describe(ResourceType::topic, topic->name)) {
+            recent.write_topic(topic->id, topic->name, out);
             co_await caller.runtime().yield();
         } else {
             out.null();
         }
     }
-    write_live_brokers(calls.history(), out);
+    recent.write_brokers(out);
     co_return out.close(']').take();
 }
 

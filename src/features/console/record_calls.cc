@@ -13,6 +13,7 @@
 #include <algorithm>
 
 #include "base/base64.h"
+#include "controller/access_rules.h"
 #include "features/console/record_filter.h"
 #include "features/console/registry_client.h"
 #include "features/console/transaction_states.h"
@@ -75,7 +76,17 @@ RecordFilter::Match match_decoded(const RecordFilter& filter,
         const bool is_string = json.starts_with('"') && !scan_json(json, &strings[i]);
         (i == 0 ? record.key : record.value) = as_bytes(is_string ? strings[i] : json);
     }
-    return filter.match(record);
+    const auto is_protobuf = [](const std::optional<client::DecodedPart>& part) {
+        return part && part->json && part->entry->format == schemas::Format::protobuf;
+    };
+    return filter.match(record, {is_protobuf(decoded[0]), is_protobuf(decoded[1])});
+}
+
+/// It is exact, unless an end of the range cuts a batch that compaction has thinned.
+void count_batch(const BatchView& batch, Range& range) {
+    const int64_t from = std::max(range.next, batch.base_offset().value());
+    range.next = std::min(range.end, batch.offset_end().value());
+    range.scanned += std::clamp<int64_t>(range.next - from, 0, batch.record_count());
 }
 
 class RecordScan {
@@ -91,6 +102,7 @@ public:
           topic_(std::move(topic)),
           filter_(std::move(filter)),
           is_committed_(params.text("isolation") == "read_committed"),
+          only_counts_(params.find("onlyCount") != nullptr),
           field_bytes_(static_cast<size_t>(std::clamp<int64_t>(
               params.integer("maxFieldBytes").value_or(kPreviewBytes), 0, kMaxFieldBytes))) {
         records_.open('[');
@@ -129,6 +141,8 @@ private:
     const metadata::TopicPtr topic_;
     const RecordFilter filter_;
     const bool is_committed_;
+    /// It then reads only the headers of batches, and returns no record.
+    const bool only_counts_;
     const size_t field_bytes_;
     size_t scanned_bytes_ = 0;
     /// Of the last fetch.
@@ -175,6 +189,10 @@ Task<Status> RecordScan::scan(Range& range) {
         const bool is_hidden = is_committed_ && transactions_.of(batch) == "aborted";
         if (is_hidden || batch.is_control() || batch.record_count() == 0) {
             range.next = batch.offset_end().value();
+            continue;
+        }
+        if (only_counts_) {
+            count_batch(batch, range);
             continue;
         }
         CO_TRY_STATUS(co_await scan_batch(batch, range));
@@ -315,6 +333,8 @@ struct UnreadTime {
     WallTime timestamp = kNoTimestamp;
     /// It is "found", "undecided", "none" or "unknown"; see client::FirstUnread.
     std::string_view state = "unknown";
+    /// Of the transaction that leaves it undecided.
+    int64_t producer_id = -1;
 };
 
 /// Returns the time of the first batch from that offset on that counts as lag.
@@ -333,7 +353,8 @@ Task<UnreadTime> timestamp_at(const broker::PartitionTable& partitions,
     const bool has_first =
         batch.timestamp_type() == TimestampType::create_time && !batch.delete_horizon();
     co_return UnreadTime{has_first ? batch.base_timestamp() : batch.max_timestamp(),
-                         first->state == found ? "found" : "undecided"};
+                         first->state == found ? "found" : "undecided",
+                         first->state == found ? -1 : batch.producer_id().value()};
 }
 
 Result<std::span<const Json>> ranges_in(const Json& params) {
@@ -359,6 +380,11 @@ int64_t offset_in(const Json& entry, std::string_view key) {
 JsonTask call_records(Calls& calls, Caller& caller, const Json& params) {
     CO_TRY(const std::span<const Json> wanted, ranges_in(params));
     CO_TRY(metadata::TopicPtr topic, caller.topic_in(params));
+    // Without a range no Fetch would check it, and an idle tail would not learn that it lost the right.
+    if (wanted.empty() &&
+        !caller.services().metadata.access().allow(caller.actor(), security::Operation::read,
+                                                   security::ResourceType::topic, topic->name))
+        co_return std::unexpected(controller::not_authorized(security::ResourceType::topic));
     CO_TRY(RecordFilter filter, RecordFilter::parse(params));
     RegistryClient registry(calls.registry(), caller);
     RecordScan scan(caller, registry, std::move(topic), std::move(filter), params);
@@ -394,6 +420,8 @@ JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
         .key("timestamps")
         .open('[');
     std::vector<std::string> states;
+    JsonWriter producers;
+    producers.open('[');
     for (const Json& entry : wanted) {
         const Result<metadata::TopicPtr> topic = caller.topic_in(entry);
         UnreadTime time;
@@ -408,8 +436,10 @@ JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
         }
         out.number(time.timestamp.value());
         states.emplace_back(time.state);
+        producers.number(time.producer_id);
     }
-    co_return out.close(']').key("states").list(states).close('}').take();
+    out.close(']').key("states").list(states);
+    co_return out.key("producerIds").raw(producers.close(']').take()).close('}').take();
 }
 
 }  // namespace ottla::console

@@ -4,7 +4,10 @@
 //
 // A path starts at "key" or "value". At an array it takes an index, or else tries every element. A field
 // that is missing meets no condition. A whole key or value also counts as a string, and as a big-endian
-// integer if it is binary and has 4 or 8 bytes. pure
+// integer if it is binary and has 4 or 8 bytes. Quotes around a number or a boolean make no difference.
+//
+// A search finds what the console shows: JSON escapes count as their characters, binary bytes are found by
+// their hex, and a search with a double quote ignores the spaces around JSON's punctuation. pure
 #pragma once
 
 #include <cstdint>
@@ -32,6 +35,14 @@ struct FieldCondition {
     std::vector<std::string> path;
     Operator op = Operator::equal;
     Json operand;
+    /// The number or boolean that a string operand spells, and otherwise the operand.
+    Json unquoted;
+};
+
+/// Whether the JSON comes from Protobuf, whose fields also go by their names in the .proto file.
+struct ProtobufParts {
+    bool key = false;
+    bool value = false;
 };
 
 class RecordFilter {
@@ -42,15 +53,20 @@ public:
     /// Errors: invalid_request.
     static Result<RecordFilter> parse(const Json& params);
 
-    [[nodiscard]] Match match(const Record& record) const;
+    [[nodiscard]] Match match(const Record& record, ProtobufParts protobuf) const;
     [[nodiscard]] bool has_conditions() const { return !conditions_.empty(); }
 
 private:
     [[nodiscard]] bool contains_search(OptionalBytes bytes) const;
-    [[nodiscard]] Match match_conditions(bool is_key, OptionalBytes bytes) const;
+    [[nodiscard]] Match match_conditions(bool is_key, OptionalBytes bytes, bool is_protobuf) const;
 
     std::string search_;
+    /// `search_` as it is compared with text that has escapes or other spacing.
+    std::string normal_search_;
+    bool ignores_spacing_ = false;
     std::optional<int64_t> searched_integer_;
+    /// Empty unless the search is like `00 ff`.
+    std::string searched_bytes_;
     std::vector<FieldCondition> conditions_;
 };
 

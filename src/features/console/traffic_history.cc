@@ -31,6 +31,7 @@ Task<std::vector<std::pair<Uuid, Rates>>> TrafficHistory::mean_rates(Duration sp
             Rates& mean = means.emplace_back(id, Rates()).second;
             for (const Rates& rates : std::span(*topic.series).last(count)) {
                 mean.bytes_in += rates.bytes_in / static_cast<float>(count);
+                mean.records_in += rates.records_in / static_cast<float>(count);
                 mean.bytes_out += rates.bytes_out / static_cast<float>(count);
             }
         }

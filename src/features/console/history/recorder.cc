@@ -136,6 +136,7 @@ Task<Status> Recorder::record_traffic() {
             TopSeries::Sample all;
             for (const auto& [id, one] : rates) {
                 total.bytes_in += one.bytes_in;
+                total.records_in += one.records_in;
                 total.bytes_out += one.bytes_out;
                 if (const metadata::TopicPtr topic = image->topic(id))
                     all[topic->name] = {one.bytes_in, one.bytes_out};
@@ -146,6 +147,7 @@ Task<Status> Recorder::record_traffic() {
             co_await run_on_worker(frontend_.runtime(), summarize, rates.size() > kMaxTopics);
         topics_.add(time, sample);
         node_["produced"].add(time, total.bytes_in, Summary::mean);
+        node_["records"].add(time, total.records_in, Summary::mean);
         node_["consumed"].add(time, total.bytes_out, Summary::mean);
         node_[kLiveBrokers].add(time, brokers, Summary::mean);
     }
