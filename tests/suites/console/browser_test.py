@@ -24,6 +24,7 @@ from messages import Connection
 from playwright.sync_api import expect
 from restart_pages import Restarts  # noqa: F401
 from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
+from view_pages import ChartsAfterAStart, NothingLeftOut, OldData, Reach  # noqa: F401
 from wire import record, seal
 
 
@@ -317,7 +318,7 @@ class Failures(BrowserTest):
         page = self.open(first)
         self.see("The cluster is healthy")
         third.kill()
-        self.see("Broker 3 is down", "1 partition without a leader", "ottla broker drain 3", "under-replicated")
+        self.see("Broker 3 is down", "1 partition without a leader", "under-replicated")
         self.see("Voter 3 is lagging or down", "1 partition has no leader", "peak ≥")
         expect(self.row("Node 3")).to_contain_text("Unreachable")
         self.screenshot("one-down")

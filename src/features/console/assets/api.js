@@ -190,7 +190,7 @@ export class Cluster {
   #live;
 
   /**
-   * A call on one broker; undefined if that fails.
+   * A call on one broker; undefined if that broker fails. It throws if the node that serves the console does.
    * @param {number} node
    * @param {string} name
    * @param {object} params
@@ -200,6 +200,7 @@ export class Cluster {
     try {
       return checked(await call(name, params, node));
     } catch (error) {
+      if (/** @type {ApiError} */ (error).isNoResponse) throw error;
       this.failures.set(node, /** @type {Error} */ (error).message);
       return undefined;
     }

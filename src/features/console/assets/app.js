@@ -8,6 +8,7 @@ import { historyPage } from "./history.js";
 import { trashPage } from "./trash.js";
 import { usersPage } from "./users.js";
 import { h, route } from "./dom.js";
+import { keepFocus } from "./focus.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { mirrorPage, mirrorsPage } from "./mirrors.js";
 import { brokerPage, overviewPage } from "./overview.js";
@@ -161,6 +162,7 @@ async function start() {
   else navigate();
 }
 
+keepFocus();
 document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? "";
 addEventListener("hashchange", navigate);
 addEventListener("session-ended", () => session && !session.needsLogin && start());

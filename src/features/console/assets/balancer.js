@@ -59,17 +59,22 @@ export function balancerSection(page, isWanted) {
   element.hidden = true;
   const load = async () =>
     checked(await call("ListPartitionReassignments", { topics: [], ottlaBalancer: true })).ottlaBalancer;
-  const refresh = page.poll(async () => {
-    /** @type {{mode: string, goals: Message[], moves: Message[], loads?: Message[], uneven?: string} | undefined} */
-    const status = isWanted() ? await load().catch(() => undefined) : undefined;
-    element.hidden = !status?.mode;
-    if (!status?.mode) return;
-    const enabled = status.moves.filter((move) => status.goals.find(({ name }) => name === move.goal)?.isEnabled);
-    goals.update(status.goals.map((goal) => ({ ...goal, uneven: goal.name === "balance" && status.uneven })));
-    loads.update(status.loads ?? []);
-    loads.element.hidden = !status.loads?.length;
-    moves.update(enabled);
-    moves.element.hidden = enabled.length === 0;
-  });
+  const unlessShown = (/** @type {Error} */ error) => (element.hidden ? undefined : Promise.reject(error));
+  const refresh = page.poll(
+    async () => {
+      /** @type {{mode: string, goals: Message[], moves: Message[], loads?: Message[], uneven?: string} | undefined} */
+      const status = isWanted() ? await load().catch(unlessShown) : undefined;
+      element.hidden = !status?.mode;
+      if (!status?.mode) return;
+      const enabled = status.moves.filter((move) => status.goals.find(({ name }) => name === move.goal)?.isEnabled);
+      goals.update(status.goals.map((goal) => ({ ...goal, uneven: goal.name === "balance" && status.uneven })));
+      loads.update(status.loads ?? []);
+      loads.element.hidden = !status.loads?.length;
+      moves.update(enabled);
+      moves.element.hidden = enabled.length === 0;
+    },
+    undefined,
+    { parts: [element] },
+  );
   return { element, refresh };
 }

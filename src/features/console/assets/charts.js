@@ -5,10 +5,10 @@ import { h, svg } from "./dom.js";
 import { atLeast, byteRate, duration, recordRate } from "./format.js";
 
 /** @typedef {[bytesIn: number[], recordsIn: number[], bytesOut: number[]]} Rates */
-/** @typedef {{rates: Rates, unknown: boolean[]}} History In an unknown sample, the rates are only lower bounds. */
+/** @typedef {{rates: Rates, unknown: boolean[][]}} History In its unknown samples, a rate is only a lower bound. */
 /**
  * How many brokers one of them saw alive in a step. Null if it recorded nothing then, and undefined if it is of a version
- * that does not count them.
+ * that does not count them. In these charts it is 0 before the broker's history begins.
  * @typedef {number | null | undefined} BrokerCount
  */
 
@@ -27,14 +27,25 @@ export function isIncomplete(counts) {
 
 /**
  * Adds up the histories of the brokers that respond.
- * @param {{history: Rates | null, brokers?: BrokerCount[]}[]} parts
+ * @param {{history: (number | null)[][] | null, brokers?: BrokerCount[]}[]} parts
  * @returns {History}
  */
 export function addHistories(parts) {
   const samples = [...Array(SAMPLES).keys()];
   const add = (/** @type {number} */ rate) =>
     samples.map((at) => parts.reduce((total, { history }) => total + (history?.[rate][at] ?? 0), 0));
-  const unknown = samples.map((at) => isIncomplete(parts.map(({ brokers }) => brokers?.[at])));
+  // Nothing is missing before the cluster's first sample, which the brokers take at different moments.
+  const isBeforeStart = (/** @type {number} */ at) =>
+    parts.length > 0 && parts.every(({ brokers }) => brokers?.[at] === 0);
+  const lacksBroker = samples.map(
+    (at) =>
+      !isBeforeStart(at) &&
+      !isBeforeStart(at - 1) &&
+      isIncomplete(parts.map(({ brokers }) => (brokers?.[at] === 0 ? null : brokers?.[at]))),
+  );
+  const unknown = [0, 1, 2].map((rate) =>
+    samples.map((at) => lacksBroker[at] || parts.some(({ history }) => history?.[rate][at] === null)),
+  );
   return { rates: [add(0), add(1), add(2)], unknown };
 }
 
@@ -86,26 +97,26 @@ export function chart(values, unknown, kind, format) {
 }
 
 /** @param {History} history */
-export function trafficCards({ rates: [bytesIn, recordsIn, bytesOut], unknown }) {
-  /** @type {[string, number[], string, (value: number | undefined) => string][]} */
+export function trafficCards({ rates, unknown }) {
+  /** @type {[string, string, (value: number | undefined) => string][]} */
   const cards = [
-    ["Produced", bytesIn, "in", byteRate],
-    ["Records produced", recordsIn, "records", recordRate],
-    ["Consumed", bytesOut, "out", byteRate],
+    ["Produced", "in", byteRate],
+    ["Records produced", "records", recordRate],
+    ["Consumed", "out", byteRate],
   ];
-  const gaps = unknown.filter(Boolean).length;
-  return cards.map(([label, values, kind, format]) =>
-    h(
+  return cards.map(([label, kind, format], rate) => {
+    const [values, gaps] = [rates[rate], unknown[rate].filter(Boolean).length];
+    return h(
       "div",
       "card stat traffic",
       h("div", "label", label),
-      h("div", "value", atLeast(format(values.at(-1)), Number(unknown.at(-1)))),
+      h("div", "value", atLeast(format(values.at(-1)), Number(unknown[rate].at(-1)))),
       h(
         "div",
         "detail",
         `peak ${atLeast(format(Math.max(...values)), gaps)} in 5 min${gaps > 0 ? "; gray is unknown" : ""}`,
       ),
-      chart(values, unknown, kind, format),
-    ),
-  );
+      chart(values, unknown[rate], kind, format),
+    );
+  });
 }

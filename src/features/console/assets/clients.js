@@ -16,8 +16,9 @@ import {
   timeInSeconds,
 } from "./format.js";
 import { InputError } from "./input.js";
-import { numbers, Table, texts } from "./table.js";
-import { badge, definitions, field, notice, openChange, rowButton, select } from "./widgets.js";
+import { quotaTable } from "./quotas.js";
+import { folded, numbers, Table, texts } from "./table.js";
+import { badge, definitions, field, notice, openChange, rowButton, section, select } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -85,17 +86,18 @@ function editQuota({ principal, clientId, idCount }) {
 
 /** @param {Message} client */
 function topicLinks({ topics, topicCount }) {
-  const lines = topics
-    .slice(0, SHOWN_TOPICS)
-    .map((/** @type {Message} */ { name, produces, consumes }) =>
-      h(
-        "div",
-        {},
-        h("span", "muted", `${[produces && "writes", consumes && "reads"].filter(Boolean).join(", ")} `),
-        link(name, "topics", name, "clients"),
-      ),
-    );
-  return [...lines, topicCount > SHOWN_TOPICS && h("div", "muted", `and ${count(topicCount - SHOWN_TOPICS)} more`)];
+  const lines = topics.map((/** @type {Message} */ { name, produces, consumes }) =>
+    h(
+      "div",
+      {},
+      h("span", "muted", `${[produces && "writes", consumes && "reads"].filter(Boolean).join(", ")} `),
+      link(name, "topics", name, "clients"),
+    ),
+  );
+  return [
+    ...folded(lines, SHOWN_TOPICS),
+    topicCount > lines.length && h("div", "muted", `and ${count(topicCount - lines.length)} that are not listed`),
+  ];
 }
 
 /** @param {Message} client */
@@ -144,7 +146,6 @@ export function clientTable(page, topic) {
         h("div", "strong", client.clientId || "(no id)", client.isCut && "…"),
         client.idCount > 0 && h("div", "muted help", `${plural(client.idCount, "id")} like ${client.sampleId}`),
         h("div", "muted help", client.principal),
-        h("div", "narrow", h("div", "muted help", client.host), problems(client), quota(client)),
       ],
     ),
     texts(
@@ -183,19 +184,23 @@ export function clientTable(page, topic) {
     keepsOrder: true,
   });
   const notes = h("div", "stack");
-  page.poll(async () => {
-    const { gaps, cluster } = await call("Clients", { topic });
-    table.update(cluster.ottlaClients ?? []);
-    show(
-      notes,
-      gaps.length > 0 &&
-        notice(
-          "info",
-          "This list is not complete",
-          gaps.map((/** @type {string} */ gap) => `${capitalized(gap)}. `),
-        ),
-    );
-  });
+  page.poll(
+    async () => {
+      const { gaps, cluster } = await call("Clients", { topic });
+      table.update(cluster.ottlaClients ?? []);
+      show(
+        notes,
+        gaps.length > 0 &&
+          notice(
+            "info",
+            "This list is not complete",
+            gaps.map((/** @type {string} */ gap) => `${capitalized(gap)}. `),
+          ),
+      );
+    },
+    undefined,
+    { parts: [table.element] },
+  );
   return h("div", "stack", notes, table.element);
 }
 
@@ -205,5 +210,6 @@ export function clientsPage(page) {
     "Clients",
     { actions: h("span", "muted", "Busiest first, by the estimated CPU use of the last 10 to 20 s") },
     clientTable(page),
+    section("Quotas", quotaTable(page).element),
   );
 }

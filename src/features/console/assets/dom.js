@@ -70,6 +70,7 @@ export function show(parent, ...children) {
   for (const old of present.slice(wanted.length)) if (!wanted.includes(old)) old.remove();
   wanted.forEach((node, index) => {
     const old = present[index];
+    if (old instanceof HTMLDetailsElement && node instanceof HTMLDetailsElement) node.open = old.open;
     if (!old) parent.append(node);
     else if (old.isEqualNode(node)) return;
     else if (old instanceof Element && CONTAINERS.has(old.tagName) && old.cloneNode().isEqualNode(node.cloneNode())) {

@@ -119,6 +119,20 @@ export function atLeast(total, offline) {
   return offline > 0 && total !== UNKNOWN ? `≥ ${total}` : total;
 }
 
+/**
+ * Such as `0, 1, 2, 5-9`, which a field for partitions accepts.
+ * @param {number[]} numbers
+ */
+export function ranges(numbers) {
+  /** @type {number[][]} */
+  const runs = [];
+  for (const number of numbers.toSorted((a, b) => a - b)) {
+    if (runs.at(-1)?.at(-1) === number - 1) runs.at(-1)?.push(number);
+    else runs.push([number]);
+  }
+  return runs.flatMap((run) => (run.length > 3 ? `${run[0]}-${run.at(-1)}` : run.map(String))).join(", ");
+}
+
 /** @param {Iterable<number>} numbers */
 export function sum(numbers) {
   return [...numbers].reduce((total, next) => total + next, 0);

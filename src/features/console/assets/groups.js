@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of groups, and the page of one group.
 
-import { call, checked, groupBy } from "./api.js";
+import { call, checked, groupBy, keyOf } from "./api.js";
 import { h, link, route, show } from "./dom.js";
-import { atLeast, count, duration, plural, sum, timeInSeconds } from "./format.js";
+import { atLeast, count, duration, plural, ranges, sum, timeInSeconds } from "./format.js";
 import { lagHistory } from "./history.js";
 import { queueSections } from "./queue.js";
 import { addUncommitted, describeGroups, inputTopics, listGroups, loadGroup, measureLag, totalLag } from "./lag.js";
 import { resetOffsets } from "./offsets.js";
-import { numbers, Table, texts } from "./table.js";
+import { folded, numbers, Table, texts } from "./table.js";
 import { badge, button, deleteButton, notice, section, stat } from "./widgets.js";
 
 /** @typedef {import("./lag.js").Group} Group */
@@ -81,6 +81,7 @@ export function groupTable(page, topic) {
           link(id || "(empty id)", "groups", id),
           offline > 0 && badge("bad", `${plural(offline, "partition")} offline`),
           uncommitted > 0 && badge("warn", `${plural(uncommitted, "partition")} without a commit`),
+          positions?.some(({ heldBy }) => heldBy) && badge("warn", "Open transaction"),
         ];
       },
     ),
@@ -98,35 +99,71 @@ export function groupTable(page, topic) {
   });
   const gaps = h("div", "stack");
   let isPartial = false;
-  const refresh = page.poll(async (cluster) => {
-    let groups = await listGroups(cluster);
-    isPartial = !topic && groups.length > MAX_DESCRIBED;
-    if (isPartial && table.visible.length === 0) table.update(groups);
-    const visible = new Set(table.visible.map(({ id }) => id));
-    await describeGroups(cluster, isPartial ? groups.filter(({ id }) => visible.has(id)) : groups);
-    if (topic) {
-      for (const group of groups) group.positions = group.positions?.filter((position) => position.topic === topic);
-      groups = groups.filter(({ positions }) => positions?.length);
-    }
-    await addUncommitted(cluster, groups);
-    await measureLag(
-      cluster,
-      groups.flatMap(({ positions }) => positions ?? []),
-    );
-    table.update(groups);
-    const offline = await call("OfflineCoordinators");
-    show(
-      gaps,
-      offline > 0 &&
-        notice("warn", "Groups may be missing", `__consumer_offsets has ${plural(offline, "offline partition")}.`),
-    );
-  });
+  const refresh = page.poll(
+    async (cluster) => {
+      let groups = await listGroups(cluster);
+      isPartial = !topic && groups.length > MAX_DESCRIBED;
+      if (isPartial && table.visible.length === 0) table.update(groups);
+      const visible = new Set(table.visible.map(({ id }) => id));
+      await describeGroups(cluster, isPartial ? groups.filter(({ id }) => visible.has(id)) : groups);
+      if (topic) {
+        for (const group of groups) group.positions = group.positions?.filter((position) => position.topic === topic);
+        groups = groups.filter(({ positions }) => positions?.length);
+      }
+      await addUncommitted(cluster, groups);
+      await measureLag(
+        cluster,
+        groups.flatMap(({ positions }) => positions ?? []),
+      );
+      table.update(groups);
+      const offline = await call("OfflineCoordinators");
+      show(
+        gaps,
+        offline > 0 &&
+          notice("warn", "Groups may be missing", `__consumer_offsets has ${plural(offline, "offline partition")}.`),
+      );
+    },
+    undefined,
+    { parts: [table.element] },
+  );
   return h("div", "stack", gaps, table.element);
 }
 
 /** @param {Page} page */
 export function groupsPage(page) {
   page.render("Groups", {}, groupTable(page));
+}
+
+/** @param {import("./lag.js").Member} member */
+function memberLines({ clientId, instanceId, id }) {
+  return [h("div", "strong", clientId), instanceId && h("div", "mono", instanceId), h("div", "muted mono", id)];
+}
+
+/** @param {import("./lag.js").Member | undefined} member */
+function memberText(member) {
+  return member ? [member.clientId, member.instanceId, member.id, member.host].join(" ") : "";
+}
+
+/** @param {Group} group */
+function transactionNotices({ positions = [] }) {
+  const held = groupBy(
+    positions.filter(({ heldBy }) => heldBy),
+    ({ heldBy }) => heldBy?.producerId,
+  );
+  return [...held.values()].map((waiting) => {
+    const { id, producerId, seconds } = /** @type {import("./lag.js").OpenTransaction} */ (waiting[0].heldBy);
+    const places = [...groupBy(waiting, ({ topic }) => topic)].map(
+      ([topic, all]) => `${topic} (${ranges(all.map(({ partition }) => partition))})`,
+    );
+    return notice(
+      "warn",
+      "An open transaction holds back read_committed consumers",
+      `The next record of ${places.join(", ")} belongs to `,
+      id === undefined
+        ? `a transaction of producer ${producerId}. Your ACLs hide it, or its coordinator does not list it.`
+        : ["the transaction ", link(id, "transactions", id), `, which has been open for ${duration(seconds)}.`],
+    );
+  });
 }
 
 /**
@@ -146,9 +183,10 @@ function positionTable(isShare, isQueue = false) {
       "Topic",
       ({ topic, partition }) => `${topic} ${partition}`,
       "name",
-      ({ topic, isOffline, share, deleted = 0, committed, retained = 0 }) => [
+      ({ topic, isOffline, share, deleted = 0, committed, retained = 0, heldBy }) => [
         link(topic, "topics", topic),
         isOffline && badge("bad", "Offline"),
+        heldBy && badge("warn", "Open transaction"),
         committed === undefined && retained > 0 && badge("warn", `No commit, ${plural(retained, "record")}`),
         deleted > 0 && badge("warn", `${count(deleted)} deleted unread`),
         ...["in back-off", "delayed", "behind their key"].map((cause, index) => {
@@ -160,14 +198,22 @@ function positionTable(isShare, isQueue = false) {
     numbers("Partition", ({ partition }) => partition),
     isShare
       ? numbers("Consumers", ({ share }) => share?.consumers, count, "wide")
-      : texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
+      : texts(
+          "Consumer",
+          ({ owner }) => memberText(owner),
+          "name member",
+          ({ owner }) => (owner ? [...memberLines(owner), h("div", "muted mono", owner.host)] : "–"),
+        ),
     numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed, count, "wide"),
     numbers("High watermark", ({ end }) => end, count, "wide"),
     ...(isShare ? delivery : []),
     numbers(isQueue ? "Due" : "Lag", ({ lag }) => lag),
     numbers(isQueue ? "Late by" : "Behind by", ({ seconds }) => seconds, duration),
   ];
-  return new Table(columns, { empty: "The group has committed no offsets." });
+  return new Table(columns, {
+    empty: "The group has committed no offsets.",
+    filter: ["Filter by topic or consumer", (position) => `${keyOf(position)} ${memberText(position.owner)}`],
+  });
 }
 
 function topologyTable() {
@@ -188,44 +234,42 @@ function topologyTable() {
 
 /** @param {Message[]} tasks */
 function taskNames(tasks = []) {
-  const names = tasks.flatMap(({ subtopologyId, partitions }) =>
-    partitions.map((/** @type {number} */ partition) => `${subtopologyId}_${partition}`),
+  const lines = tasks.map(({ subtopologyId, partitions }) =>
+    h(
+      "div",
+      {},
+      partitions.length > 10
+        ? `${subtopologyId}_{${ranges(partitions)}}`
+        : partitions.map((/** @type {number} */ partition) => `${subtopologyId}_${partition}`).join(", "),
+    ),
   );
-  return names.length > 40 ? `${count(names.length)} tasks` : names.join(", ") || "–";
+  return lines.length > 0 ? folded(lines, 10) : "–";
 }
 
 /** @param {boolean} isStreams */
 function memberTable(isStreams) {
   /** @type {import("./table.js").Column<import("./lag.js").Member>[]} */
   const columns = [
-    texts(
-      "Client",
-      ({ clientId }) => clientId,
-      "name",
-      ({ clientId, id }) => [h("div", "strong", clientId), h("div", "muted mono wide", id)],
-    ),
+    texts("Client", memberText, "name member", memberLines),
     texts("Host", ({ host }) => host, "mono"),
     {
       title: "Assigned partitions",
       kind: "name",
       cell: ({ assigned }) =>
-        [...groupBy(assigned, ({ topic }) => topic)]
-          .slice(0, 20)
-          .map(([topic, all]) =>
-            h(
-              "div",
-              {},
-              `${topic}: ${all.length > 20 ? `${count(all.length)} partitions` : all.map(({ partition }) => partition).join(", ")}`,
-            ),
+        folded(
+          [...groupBy(assigned, ({ topic }) => topic)].map(([topic, all]) =>
+            h("div", {}, `${topic}: ${ranges(all.map(({ partition }) => partition))}`),
           ),
+          10,
+        ),
     },
   ];
   if (isStreams) {
     columns.pop();
     columns.push(
       texts("Process", ({ process }) => process ?? "", "mono wide name"),
-      texts("Active tasks", ({ tasks }) => taskNames(tasks?.activeTasks), "name"),
-      texts("Standby tasks", ({ tasks }) => taskNames(tasks?.standbyTasks), "name wide"),
+      { title: "Active tasks", kind: "name", cell: ({ tasks }) => taskNames(tasks?.activeTasks) },
+      { title: "Standby tasks", kind: "name", cell: ({ tasks }) => taskNames(tasks?.standbyTasks) },
     );
   }
   return new Table(columns, { empty: "The group has no members." });
@@ -287,17 +331,16 @@ export function groupPage(page, id) {
     deleteButton("group", id, "Its committed offsets are lost.", remove),
   ];
   const stats = h("div", "grid four");
-  const sections = h("div", "page");
+  const [held, sections] = [h("div", "stack"), h("div", "page")];
   const [topology, rebalances] = [topologyTable(), rebalanceTable()];
   let [type, positions, members] = ["", positionTable(false), memberTable(false)];
   const history = section("History", lagHistory(page, id));
   /** @type {ReturnType<typeof queueSections> | undefined} */
   let queue;
   sections.append(history);
-  page.render(id, { parent: ["Groups", "groups"], actions }, stats, sections);
+  page.render(id, { parent: ["Groups", "groups"], actions }, held, stats, sections);
   const refresh = page.poll(async (cluster) => {
     const group = await loadGroup(cluster, id);
-    if (!group) return;
     coordinator = group.coordinator;
     topics = [...new Set(group.positions?.map(({ topic }) => topic))].sort();
     reset.disabled = false;
@@ -312,6 +355,7 @@ export function groupPage(page, id) {
       ]),
       lagCards(group),
     );
+    show(held, transactionNotices(group));
     const kind = queuesOf(group).length > 0 ? "queue" : group.type;
     if (type !== kind) {
       type = kind;

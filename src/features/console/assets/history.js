@@ -130,7 +130,12 @@ function brokerLines(parts, name, times) {
  */
 function detailedEvents(parts, spanMs) {
   const load = (/** @type {Part} */ { node, result }) =>
-    result.countsBrokers ? call("Events", { spanMs }, node).catch(() => result.events) : result.events;
+    result.countsBrokers
+      ? call("Events", { spanMs }, node).catch((error) => {
+          if (!error.isDenied) throw error;
+          return result.events;
+        })
+      : result.events;
   return Promise.all(parts.map(load));
 }
 
@@ -203,39 +208,44 @@ function historyCharts(page, subjects, { params, draw, node, absent, onMarks }) 
   const grid = h("div", charts.length > 1 ? "grid charts" : "stack", elements);
   const [note, hint] = [h("span", "muted"), h("div", "stack")];
   let age = 0;
-  const refresh = page.poll(async (cluster) => {
-    const spanMs = Math.min(Number(span.value), age > HOUR ? Infinity : HOUR);
-    /** @type {Part[]} */
-    const parts = await cluster.onAll("History", { ...params, spanMs });
-    const { brokers } = await call("Node");
-    grid.hidden = parts.length === 0;
-    show(hint, grid.hidden && notice("info", "There is no history to show", [...cluster.failures.values()][0]));
-    if (grid.hidden) return cluster.failures.clear();
-    age = Math.max(...parts.map(({ result }) => result.now - result.startedAt));
-    if (age > HOUR && spanMs < Number(span.value)) return refresh();
-    const shown = parts.filter((part) => node === undefined || part.node === node);
-    const times = timesOf(parts);
-    const events = onMarks ? await detailedEvents(parts, spanMs) : parts.map(({ result }) => result.events);
-    const nodes = parts.map((part) => part.node);
-    const marks = mergeEvents(events, nodes);
-    const frame = { times, marks, unknown: unknownSteps(shown, times, node !== undefined) };
-    subjects.forEach((subject, at) => {
-      const [own, lines] = draw?.(shown, subject, frame) ?? [{ times, marks }, brokerLines(shown, subject[0], times)];
-      charts[at].update(own, lines);
-    });
-    const [youngest] = parts.toSorted((a, b) => b.result.startedAt - a.result.startedAt);
-    const { startedAt, now, step } = youngest.result;
-    if (node === undefined) show(hint, gapNotice(parts, brokers));
-    show(
-      note,
-      `Steps of ${step / 1000} s. `,
-      startedAt > now - Number(span.value) && `Broker ${youngest.node} has history since ${timeInSeconds(startedAt)}. `,
-      parts.every(({ result }) => !result.series[subjects[0][0]]) && absent,
-    );
-    onMarks?.(marks);
-    busiest?.update(frame, await busiestTopics(cluster, shown, spanMs, times));
-    if (!onMarks) cluster.failures.clear(); // The rest of the page reports them.
-  }, 10_000);
+  const refresh = page.poll(
+    async (cluster) => {
+      const spanMs = Math.min(Number(span.value), age > HOUR ? Infinity : HOUR);
+      /** @type {Part[]} */
+      const parts = await cluster.onAll("History", { ...params, spanMs });
+      const { brokers } = await call("Node");
+      grid.hidden = parts.length === 0;
+      show(hint, grid.hidden && notice("info", "There is no history to show", [...cluster.failures.values()][0]));
+      if (grid.hidden) return cluster.failures.clear();
+      age = Math.max(...parts.map(({ result }) => result.now - result.startedAt));
+      if (age > HOUR && spanMs < Number(span.value)) return refresh();
+      const shown = parts.filter((part) => node === undefined || part.node === node);
+      const times = timesOf(parts);
+      const events = onMarks ? await detailedEvents(parts, spanMs) : parts.map(({ result }) => result.events);
+      const nodes = parts.map((part) => part.node);
+      const marks = mergeEvents(events, nodes);
+      const frame = { times, marks, unknown: unknownSteps(shown, times, node !== undefined) };
+      subjects.forEach((subject, at) => {
+        const [own, lines] = draw?.(shown, subject, frame) ?? [{ times, marks }, brokerLines(shown, subject[0], times)];
+        charts[at].update(own, lines);
+      });
+      const [youngest] = parts.toSorted((a, b) => b.result.startedAt - a.result.startedAt);
+      const { startedAt, now, step } = youngest.result;
+      if (node === undefined) show(hint, gapNotice(parts, brokers));
+      show(
+        note,
+        `Steps of ${step / 1000} s. `,
+        startedAt > now - Number(span.value) &&
+          `Broker ${youngest.node} has history since ${timeInSeconds(startedAt)}. `,
+        parts.every(({ result }) => !result.series[subjects[0][0]]) && absent,
+      );
+      onMarks?.(marks);
+      busiest?.update(frame, await busiestTopics(cluster, shown, spanMs, times));
+      if (!onMarks) cluster.failures.clear(); // The rest of the page reports them.
+    },
+    10_000,
+    onMarks ? {} : { parts: [grid] },
+  );
   span.addEventListener("change", () => {
     sessionStorage.setItem(SPAN, span.value);
     refresh();

@@ -7,10 +7,11 @@ import { sum } from "./format.js";
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./api.js").TopicPartition} TopicPartition */
-/** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
+/** @typedef {{id: string, instanceId?: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
 /** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, waiting: (number | undefined)[], consumers: number, queue?: Backlog}} ShareProgress */
 /** @typedef {TopicPartition & {group: string, due: number, notDue: number, unexamined: number, lateMs: number}} Backlog */
-/** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, retained?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
+/** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, retained?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress, heldBy?: OpenTransaction}} Position */
+/** @typedef {{producerId: number, id?: string, seconds: number}} OpenTransaction only its coordinator knows its id */
 /**
  * @typedef {object} Group
  * @property {string} id
@@ -32,6 +33,7 @@ const DESCRIBE_CALLS = {
 };
 /** Each costs a broker one read, so a refresh looks up only so many. */
 const MAX_LOOKUPS = 300;
+const HELD_SECONDS = 2;
 /** @type {Map<string, number>} the timestamp at a partition's offset */
 const timestamps = new Map();
 let clockOffset = 0;
@@ -103,6 +105,7 @@ function addMembers(group, described) {
   group.causes = described.rebalanceCauses ?? [];
   group.members = described.members.map((/** @type {Message} */ member) => ({
     id: member.memberId,
+    instanceId: member.groupInstanceId ?? member.instanceId ?? undefined,
     clientId: member.clientId,
     host: member.clientHost.replace(/^\//, ""),
     assigned: assigned(member),
@@ -232,18 +235,47 @@ export async function addUncommitted(cluster, groups) {
 }
 
 /**
- * One group with its members and offsets; undefined if a broker that may coordinate it does not respond.
+ * One group with its members and offsets. It throws if a part of that cannot be read.
  * @param {Cluster} cluster
  * @param {string} id
  */
 export async function loadGroup(cluster, id) {
   const group = (await listGroups(cluster)).find((one) => one.id === id);
   if (group) await describeGroups(cluster, [group]);
-  if (group || cluster.failures.size || cluster.failedCoordinators.size) return group;
+  if (group?.members && group.positions) return group;
+  if (group) throw new ApiError(`Broker ${group.coordinator}, the group's coordinator, has not described it.`);
+  if (cluster.failures.size || cluster.failedCoordinators.size)
+    throw new ApiError("The coordinators that respond do not know this group.");
   const hasGaps = await call("OfflineCoordinators");
   throw new ApiError(
     `This group does not exist, or ${hasGaps ? "its coordinator is offline" : "your ACLs do not allow describing it"}.`,
   );
+}
+
+/**
+ * Names the transactions that hold these positions back. One that has just begun is normal, and is left out.
+ * @param {Cluster} cluster
+ * @param {Map<Position, {producerId: number, written: number}>} undecided the next record of each
+ */
+async function addOpenTransactions(cluster, undecided) {
+  if (undecided.size === 0) return;
+  const producers = new Set([...undecided.values()].map(({ producerId }) => producerId));
+  /** @type {Map<number, Message>} */
+  const known = new Map();
+  const stateFilters = ["Ongoing", "PrepareCommit", "PrepareAbort"];
+  for (const { node, result } of await cluster.onAll("ListTransactions", { stateFilters })) {
+    /** @type {Message[]} */
+    const open = result.transactionStates;
+    const transactionalIds = open.filter((one) => producers.has(one.producerId)).map((one) => one.transactionalId);
+    const described =
+      transactionalIds.length > 0 ? await cluster.on(node, "DescribeTransactions", { transactionalIds }) : undefined;
+    for (const one of described?.transactionStates ?? []) if (!one.errorCode) known.set(one.producerId, one);
+  }
+  for (const [position, { producerId, written }] of undecided) {
+    const { transactionalId: id, transactionStartTimeMs: start = written } = known.get(producerId) ?? {};
+    const seconds = (Date.now() + clockOffset - start) / 1000;
+    if (start >= 0 && seconds >= HELD_SECONDS) position.heldBy = { producerId, id, seconds };
+  }
 }
 
 /**
@@ -267,20 +299,28 @@ export async function measureLag(cluster, positions) {
   }
   if (timestamps.size > 100_000) timestamps.clear();
   const timeKey = (/** @type {Position} */ position) => `${keyOf(position)}@${position.committed}+${position.deleted}`;
+  // A member without a commit may be waiting at the start of the log.
+  const unread = (/** @type {Position} */ { lag, committed, owner, retained }) =>
+    (committed === undefined && owner ? retained : lag) ?? 0;
+  const nextOffset = (/** @type {Position} */ position) => position.committed ?? starts.get(keyOf(position)) ?? 0;
   const unknown = positions.filter(
-    (position) => position.lag && !position.share?.queue && !timestamps.has(timeKey(position)),
+    (position) => unread(position) && !position.share?.queue && !timestamps.has(timeKey(position)),
   );
-  const largest = unknown.sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, MAX_LOOKUPS);
+  const largest = unknown.sort((a, b) => unread(b) - unread(a)).slice(0, MAX_LOOKUPS);
+  /** @type {Parameters<typeof addOpenTransactions>[1]} */
+  const undecided = new Map();
   /** @type {Map<string, number>} what can still change: Infinity while only markers and aborted records are unread */
   const provisional = new Map();
   const lookups = [...groupBy(largest, (position) => Number(leaders.get(keyOf(position))))].map(
     async ([leader, led]) => {
       const result = await cluster.on(leader, "Timestamps", {
-        partitions: led.map(({ topic, partition, committed }) => ({ topic, partition, offset: committed })),
+        partitions: led.map((one) => ({ topic: one.topic, partition: one.partition, offset: nextOffset(one) })),
       });
       if (result) clockOffset = result.now - Date.now();
       led.forEach((position, at) => {
         const state = result?.states?.[at];
+        if (state === "undecided" && result?.producerIds)
+          undecided.set(position, { producerId: result.producerIds[at], written: result.timestamps[at] });
         if (state === "none") provisional.set(timeKey(position), Infinity);
         else if (result && result.timestamps[at] >= 0)
           (state === "undecided" ? provisional : timestamps).set(timeKey(position), result.timestamps[at]);
@@ -288,6 +328,16 @@ export async function measureLag(cluster, positions) {
     },
   );
   await Promise.all(lookups);
+  const waiting = new Set([...undecided.keys()].map(keyOf));
+  const stableEnds = await cluster.offsets(
+    partitions.filter((one) => waiting.has(keyOf(one))),
+    -1,
+    true,
+  );
+  // A group that has read beyond the last stable offset does not wait for transactions.
+  for (const position of undecided.keys())
+    if (nextOffset(position) > (stableEnds.get(keyOf(position)) ?? -1)) undecided.delete(position);
+  await addOpenTransactions(cluster, undecided);
   for (const position of positions) {
     const written = timestamps.get(timeKey(position)) ?? provisional.get(timeKey(position));
     if (position.share?.queue) position.seconds = position.share.queue.lateMs / 1000;

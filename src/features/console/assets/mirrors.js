@@ -2,7 +2,7 @@
 // The mirrors that copy other clusters into this one, and the partitions, groups and settings of each.
 
 import { call } from "./api.js";
-import { h, link } from "./dom.js";
+import { h, link, show } from "./dom.js";
 import { capitalized, count, duration } from "./format.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, definitions, notice, section } from "./widgets.js";
@@ -11,13 +11,22 @@ import { badge, definitions, notice, section } from "./widgets.js";
 /** @typedef {import("./table.js").Column<Message>} Column */
 
 /** @type {Record<string, import("./widgets.js").Tone>} */
-const TONES = { mirroring: "good", mirrored: "good", paused: "warn", ahead: "warn", stopped: "bad" };
+const TONES = {
+  mirroring: "good",
+  mirrored: "good",
+  paused: "warn",
+  ahead: "warn",
+  stopped: "bad",
+  stalled: "bad",
+  waiting: "warn",
+};
 /** @type {Record<string, import("./widgets.js").Tone>} */
 const SEVERITY_TONES = { obstacle: "bad", loss: "bad", note: "warn" };
 const LATE_SECONDS = 60;
 
 /** @param {Message} row */
-function stateBadge({ state, lag_seconds: seconds }) {
+function stateBadge({ state, stalled, lag_seconds: seconds }) {
+  if (stalled === true) return badge("bad", "Stalled");
   if (state === "mirroring" && seconds >= LATE_SECONDS) return badge("warn", "Behind");
   return badge(TONES[state] ?? "plain", capitalized(state));
 }
@@ -44,7 +53,7 @@ function linked(title, field, route) {
 /** @type {Column} */
 const STATE = texts("State", (row) => row.state, "", stateBadge);
 /** @type {Column} */
-const REASON = texts("Reason", (row) => row.reason, "wide name");
+const REASON = texts("Reason", (row) => row.reason ?? "", "wide name");
 
 /** @param {import("./page.js").Page} page */
 export function mirrorsPage(page) {
@@ -57,6 +66,7 @@ export function mirrorsPage(page) {
     amount("Lag", "lag", count, "wide"),
     amount("Behind by", "lag_seconds", duration),
     amount("Problems", "problems", count, "wide"),
+    REASON,
   ];
   const table = new Table(columns, { empty: "This cluster mirrors no other." });
   const hint = h("p", "muted", h("code", {}, "ottla mirror"), " creates, pauses and promotes mirrors.");
@@ -113,14 +123,12 @@ export function mirrorPage(page, name) {
     const report = await call("Mirrors", { name });
     partitions.update(report.partitions.sort((a, b) => Number(b.reason !== "") - Number(a.reason !== "")));
     groups.update(report.groups);
-    settings.replaceChildren(
-      definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])),
-    );
+    show(settings, definitions(report.settings.filter((one) => one.value).map((one) => [one.name, one.value])));
     const found = report.findings ?? [];
     findings.update(found);
     // The notes repeat the findings for the command line.
     const repeated = new Set(found.map(({ finding, cure }) => (cure ? `${finding}: ${cure}` : finding)));
     const lines = report.notes.filter((text) => !repeated.has(text)).map((text) => h("div", {}, text));
-    notes.replaceChildren(...(lines.length > 0 ? [notice("warn", "This list is incomplete", ...lines)] : []));
+    show(notes, lines.length > 0 && notice("warn", "This list is incomplete", ...lines));
   });
 }

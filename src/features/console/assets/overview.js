@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of the cluster and of one broker.
 
-import { call, checked } from "./api.js";
+import { ApiError, call, checked } from "./api.js";
 import { balancerSection } from "./balancer.js";
 import { addHistories, trafficCards } from "./charts.js";
 import { h, link, show } from "./dom.js";
@@ -10,7 +10,7 @@ import { clusterNotices, loadReports, NodeReport, nodeNotices } from "./health.j
 import { settingsTable } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
 import { brokerHistory } from "./history.js";
-import { address, badge, meter, section, stat } from "./widgets.js";
+import { address, badge, meter, notice, section, stat } from "./widgets.js";
 
 /** @typedef {import("./health.js").Broker} Broker */
 /** @typedef {import("./page.js").Page} Page */
@@ -91,6 +91,25 @@ async function loadQuorum() {
   }));
 }
 
+/**
+ * The cards for the topics that the user may describe. Internal ones are counted apart, as in the list of topics.
+ * @param {[name: string, isInternal: boolean, partitions: number, factor: number, underReplicated: number][] | undefined} topics
+ * @param {number | undefined} moving
+ */
+function topicCards(topics, moving) {
+  const [own, internal] = [false, true].map((wanted) => topics?.filter(([, isInternal]) => isInternal === wanted));
+  const total = (/** @type {typeof topics} */ some, /** @type {2 | 4} */ at) => some && sum(some.map((row) => row[at]));
+  const weakInternal = total(internal, 4) ?? 0;
+  return [
+    stat("Topics", count(own?.length), link("Browse topics", "topics")),
+    stat("Partitions", count(total(own, 2)), [
+      `${count(total(own, 4))} under-replicated`,
+      weakInternal > 0 && `, and ${count(weakInternal)} of internal topics`,
+      Boolean(moving) && h("div", {}, `${count(moving)} being reassigned`),
+    ]),
+  ];
+}
+
 /** @param {Page} page */
 export function overviewPage(page) {
   const identity = h("span", "muted mono");
@@ -110,7 +129,7 @@ export function overviewPage(page) {
       "wide",
     ),
   ];
-  const quorum = new Table(columns, { empty: "The quorum has no leader that could describe it." });
+  const quorum = new Table(columns, { empty: "This node knows no leader that could describe the quorum." });
   const quorumSection = section("Metadata quorum", quorum.element);
   let hasBalancer = false;
   const balancer = balancerSection(page, () => hasBalancer);
@@ -128,19 +147,21 @@ export function overviewPage(page) {
 
   /** @type {boolean | undefined} */
   let hasController;
-  const refreshQuorum = page.poll(async () => {
-    if (hasController !== undefined) quorum.update(hasController ? await loadQuorum().catch(() => []) : []);
-  });
+  const refreshQuorum = page.poll(
+    async () => {
+      if (hasController !== undefined && !quorumSection.hidden) quorum.update(hasController ? await loadQuorum() : []);
+    },
+    undefined,
+    { parts: [quorum.element] },
+  );
   page.poll(async () => {
-    const [verdict, { local, brokers: all }] = await Promise.all([call("Health"), loadReports()]).catch((error) => {
-      show(health); // The last verdict may no longer be true.
-      throw error;
-    });
+    // A node that is starting or stopping tells its health, but lists no topics.
+    const listing = call("Topics").catch(() => undefined);
+    const [verdict, { local, brokers: all }, topics] = await Promise.all([call("Health"), loadReports(), listing]);
     show(identity, local.clusterId && `cluster ${local.clusterId}`);
     show(health, clusterNotices(verdict, local, all));
     const total = (/** @type {string} */ name) =>
       local.hasDetails ? sum(all.map(({ report }) => report?.value(name) ?? 0)) : undefined;
-    const moving = local.value("ottla_cluster_reassigning_partitions");
     show(
       stats,
       stat(
@@ -148,14 +169,7 @@ export function overviewPage(page) {
         `${all.filter(({ report }) => report?.isReady).length} of ${all.length}`,
         plural(total("ottla_connections"), "connection"),
       ),
-      stat("Topics", count(local.value("ottla_cluster_topics")), link("Browse topics", "topics")),
-      stat(
-        "Partitions",
-        count(local.value("ottla_cluster_partitions")),
-        moving
-          ? `${count(moving)} being reassigned`
-          : `${count(local.value("ottla_cluster_under_replicated_partitions"))} under-replicated`,
-      ),
+      topicCards(topics, local.value("ottla_cluster_reassigning_partitions")),
       stat(
         "Data",
         atLeast(bytes(total("ottla_log_directory_used_bytes")), all.filter(({ report }) => !report).length),
@@ -171,11 +185,15 @@ export function overviewPage(page) {
     hasBalancer = hasController && local.hasDetails && all.length > 1;
     if (hasBalancer !== hadBalancer) balancer.refresh();
   });
-  page.poll(async (cluster) => {
-    const results = await cluster.onAll("TopicStats");
-    show(traffic, trafficCards(addHistories(results.map(({ result }) => result))));
-    cluster.failures.clear(); // The health notices name those brokers.
-  });
+  page.poll(
+    async (cluster) => {
+      const results = await cluster.onAll("TopicStats");
+      show(traffic, trafficCards(addHistories(results.map(({ result }) => result))));
+      cluster.failures.clear(); // The health notices name those brokers.
+    },
+    undefined,
+    { parts: [traffic] },
+  );
 }
 
 /**
@@ -184,6 +202,7 @@ export function overviewPage(page) {
  */
 export function brokerPage(page, id) {
   const node = Number(id);
+  const fencing = h("div", "stack");
   const health = h("div", "stack");
   const stats = h("div", "grid four");
   const traffic = h("div", "grid three");
@@ -200,6 +219,7 @@ export function brokerPage(page, id) {
   page.render(
     `Broker ${id}`,
     { parent: ["Overview", "overview"] },
+    fencing,
     health,
     stats,
     traffic,
@@ -208,29 +228,44 @@ export function brokerPage(page, id) {
     section("Settings", settings),
   );
   settings.append(settingsTable(page, { resourceType: 4, resourceName: id }, node));
-  page.poll(async () => {
-    const report = new NodeReport(await call("Node", {}, node));
-    const value = (/** @type {string} */ name) => report.value(name);
-    show(health, nodeNotices(report));
-    show(
-      stats,
-      stat("Leaders", count(value("ottla_leaders")), plural(value("ottla_followers"), "follower")),
-      stat(
-        "Connections",
-        count(value("ottla_connections")),
-        `${count(value("process_open_fds"))} of ${count(value("process_max_fds"))} descriptors`,
-      ),
-      stat("Memory", bytes(value("process_resident_memory_bytes")), "resident"),
-      stat(
-        "Uptime",
-        duration(uptime(report)),
-        report.hasDetails && plural(value("ottla_event_loop_stalls_total") ?? 0, "stall"),
-      ),
-    );
-    directories.update(report.directories());
-    const { history: rates, brokers } = await call("TopicStats", {}, node);
-    /** @type {boolean[]} */
-    const unknown = rates[0].map((/** @type {number} */ _, /** @type {number} */ at) => brokers?.[at] === null);
-    show(traffic, trafficCards({ rates, unknown }));
-  });
+  const loadReport = async () => {
+    const local = new NodeReport(await call("Node"));
+    const broker = local.brokers.find((one) => one.id === node);
+    if (!broker && node !== local.id) throw new ApiError(`There is no broker ${id}.`);
+    const advice = [
+      "It leads no partition. Read its log, and start it again. ",
+      link("See what is affected", "overview"),
+    ];
+    show(fencing, broker?.fenced && notice("bad", `Broker ${id} is down or fenced`, advice));
+    return node === local.id ? local : new NodeReport(await call("Node", {}, node));
+  };
+  page.poll(
+    async () => {
+      const report = await loadReport();
+      const value = (/** @type {string} */ name) => report.value(name);
+      show(health, nodeNotices(report));
+      show(
+        stats,
+        stat("Leaders", count(value("ottla_leaders")), plural(value("ottla_followers"), "follower")),
+        stat(
+          "Connections",
+          count(value("ottla_connections")),
+          `${count(value("process_open_fds"))} of ${count(value("process_max_fds"))} descriptors`,
+        ),
+        stat("Memory", bytes(value("process_resident_memory_bytes")), "resident"),
+        stat(
+          "Uptime",
+          duration(uptime(report)),
+          report.hasDetails && plural(value("ottla_event_loop_stalls_total") ?? 0, "stall"),
+        ),
+      );
+      directories.update(report.directories());
+      const { history, brokers } = await call("TopicStats", {}, node);
+      // The other brokers do not matter to this one's rates.
+      const alone = brokers?.map((/** @type {number | null} */ seen) => seen && 1);
+      show(traffic, trafficCards(addHistories([{ history, brokers: alone }])));
+    },
+    undefined,
+    { parts: [health, stats, traffic, directories.element] },
+  );
 }

@@ -145,12 +145,12 @@ function deadLetters(page, group) {
     return report.letters;
   };
   const explain = (/** @type {Error} */ error) => {
-    if (!(error instanceof ApiError)) throw error;
+    if (!(error instanceof ApiError) || error.isNoResponse) throw error;
     table.options.empty = error.message;
     show(summary);
     return [];
   };
-  const refresh = page.poll(async () => table.update(await load().catch(explain)), 20_000);
+  const refresh = page.poll(async () => table.update(await load().catch(explain)), 20_000, { parts: [table.element] });
   cause.addEventListener("change", refresh);
   return h("div", "stack", tools, outcome, table.element);
 }
@@ -161,21 +161,26 @@ function deadLetters(page, group) {
  */
 function topicSettings(page, topics) {
   const element = h("div", "stack");
-  page.poll(async () => {
-    const configurationKeys = ["ottla.delivery.headers.enable", "ottla.delivery.max.delay.ms"];
-    const resources = topics()
-      .slice(0, 20)
-      .map((resourceName) => ({ resourceType: TOPIC, resourceName, configurationKeys }));
-    /** @type {{results: {resourceName: string, configs: Message[]}[]}} */
-    const { results } = await call("DescribeConfigs", { resources }).catch(() => ({ results: [] }));
-    const lines = results.flatMap(({ resourceName, configs }) =>
-      configs.map((one) => [
-        [h("span", "mono", one.name), " of ", link(resourceName, "topics", resourceName, "settings")],
-        settingValue(one),
-      ]),
-    );
-    show(element, lines.length > 0 && h("div", "card stat", definitions(lines, "even")));
-  }, 30_000);
+  page.poll(
+    async () => {
+      const configurationKeys = ["ottla.delivery.headers.enable", "ottla.delivery.max.delay.ms"];
+      const resources = topics().map((resourceName) => ({ resourceType: TOPIC, resourceName, configurationKeys }));
+      /** @type {{results: {resourceName: string, configs: Message[]}[]}} */
+      const { results } = await call("DescribeConfigs", { resources }).catch((error) => {
+        if (!error.isDenied) throw error;
+        return { results: [] };
+      });
+      const lines = results.flatMap(({ resourceName, configs }) =>
+        configs.map((one) => [
+          [h("span", "mono", one.name), " of ", link(resourceName, "topics", resourceName, "settings")],
+          settingValue(one),
+        ]),
+      );
+      show(element, lines.length > 0 && h("div", "card stat", definitions(lines, "even")));
+    },
+    30_000,
+    { parts: [element] },
+  );
   return element;
 }
 

@@ -161,7 +161,7 @@ export function recordRow(record, keyFormat, click) {
   const lacksCopy = letter && !record.key && !record.value;
   return h(
     "button",
-    { type: "button", class: "record", click },
+    { type: "button", class: "record", "data-key": `${record.partition} ${record.offset}`, click },
     h("span", "time", time(record.timestamp)),
     h("span", "partition", record.partition),
     h("span", "offset", record.offset),

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Browsing, searching and tailing the records of a topic. The URL holds the search, and the record that is open.
 
-import { Cluster } from "./api.js";
+import { groupBy } from "./api.js";
 import { h, route, show } from "./dom.js";
-import { count, decode, plural, time, timeInSeconds } from "./format.js";
+import { count, decode, plural, ranges, time, timeInSeconds } from "./format.js";
 import { parseFilter, parseInteger, parseTime } from "./input.js";
 import { attempt } from "./page.js";
 import { openRecord, recordRow } from "./record.js";
 import { Scan } from "./scan.js";
+import { Tail } from "./tail.js";
 import { button, field, notice, select } from "./widgets.js";
 
 const PAGE = 50;
-const TAIL = 100;
 
 class RecordBrowser {
   from = select([
@@ -46,7 +46,7 @@ class RecordBrowser {
     filter: this.filter,
     keys: this.keys,
   };
-  tail = h(
+  tailButton = h(
     "button",
     { type: "button", class: "tail", "aria-pressed": "false", click: () => this.toggleTail() },
     "Live tail",
@@ -57,10 +57,18 @@ class RecordBrowser {
   status = h("span", { role: "status" });
   /** @type {Scan | undefined} */
   scan;
+  partitionCount = 0;
   wanted = PAGE;
   isBusy = false;
+  /** Whether the records in view are certain to be the first ones. */
+  isComplete = false;
+  /** @type {HTMLElement[]} the notices of the last read */
+  failures = [];
+  hasFailed = false;
   isTailing = false;
-  skipped = 0;
+  /** @type {Tail | undefined} it begins when the scan has read the newest records */
+  tail;
+  isOld = false;
 
   /**
    * @param {import("./page.js").Page} page
@@ -94,24 +102,27 @@ class RecordBrowser {
       h("div", "break"),
       searches,
       h("button", "primary", "Search"),
-      this.tail,
+      this.tailButton,
     );
     const titles = ["Time", "Partition", "Offset", "Key", "Value", "Headers"].map((title) =>
       h("span", title.toLowerCase(), title),
     );
     const list = h(
       "div",
-      "card table",
+      "card table record-list",
       toolbar,
       h("div", "record titles", titles),
       this.rows,
       h("footer", {}, this.status, this.more),
     );
     this.element = h("div", "stack", this.readUrl(), this.problems, list);
-    this.listPartitions();
     this.restart(false);
     if (place.length) this.showRecord(place);
-    page.poll((cluster) => this.follow(cluster), 1000);
+    const onOld = (/** @type {boolean} */ isOld) => {
+      this.isOld = isOld;
+      this.draw();
+    };
+    page.poll((cluster) => this.follow(cluster), 1000, { parts: [list], onOld });
   }
 
   /** Fills in the form, and returns a notice for each parameter that means nothing. */
@@ -147,8 +158,11 @@ class RecordBrowser {
     );
   }
 
-  async listPartitions() {
-    const partitions = await new Cluster().partitions([this.topic]).catch(() => []);
+  /** @param {import("./api.js").Cluster} cluster */
+  async listPartitions(cluster) {
+    const partitions = await cluster.partitions([this.topic]);
+    if (partitions.length === this.partitionCount) return;
+    this.partitionCount = partitions.length;
     const chosen = this.partition.value;
     this.partition.length = 1;
     for (const index of new Set([...partitions.map((_, at) => String(at)), chosen])) {
@@ -158,8 +172,9 @@ class RecordBrowser {
 
   toggleTail() {
     this.isTailing = !this.isTailing;
-    this.tail.ariaPressed = String(this.isTailing);
+    this.tailButton.ariaPressed = String(this.isTailing);
     this.from.value = "newest";
+    if (this.tail) this.tail.isStopped = true;
     if (this.isTailing) this.restart();
     else this.draw();
   }
@@ -167,10 +182,11 @@ class RecordBrowser {
   async restart(isNewUrl = true) {
     const from = /** @type {import("./scan.js").Query["from"]} */ (this.from.value);
     this.isTailing &&= from === "newest";
-    this.tail.ariaPressed = String(this.isTailing);
+    this.tailButton.ariaPressed = String(this.isTailing);
     for (const [name, element] of Object.entries(this.positions)) element.hidden = name !== from;
     if (this.scan) this.scan.isCancelled = true;
-    this.scan = undefined;
+    if (this.tail) this.tail.isStopped = true;
+    this.scan = this.tail = undefined;
     try {
       const position =
         from === "time"
@@ -184,7 +200,7 @@ class RecordBrowser {
         partition: this.partition.value === "" ? undefined : Number(this.partition.value),
         from,
         position,
-        search: this.search.value,
+        search: this.search.value.trim(),
         conditions: parseFilter(this.filter.value),
         isCommitted: this.isolation.value === "committed",
       });
@@ -194,80 +210,118 @@ class RecordBrowser {
       return show(this.problems, await attempt(() => Promise.reject(error)));
     }
     if (isNewUrl && location.hash !== this.url()) history.pushState(null, "", this.url());
-    this.wanted = this.skipped = 0;
-    this.hasFollowed = false;
+    this.wanted = PAGE;
+    this.failures = [];
+    this.isComplete = this.hasFailed = false;
     this.read();
   }
 
+  /** Reads the next page, or goes on with one that was paused or has failed. */
   async read() {
     const scan = /** @type {Scan} */ (this.scan);
-    const isNew = this.wanted === 0;
-    if (scan.records.length >= this.wanted) this.wanted += PAGE;
+    if (this.isComplete) this.wanted += PAGE;
+    this.isComplete = false;
     this.isBusy = true;
     this.draw();
-    const problems = await attempt(async (cluster) => {
-      if (isNew) await scan.open(cluster);
-      this.isComplete = await scan.fill(this.wanted, () => {
+    /** @type {boolean | undefined} */
+    let isComplete;
+    const load = async (/** @type {import("./api.js").Cluster} */ cluster) => {
+      if (!scan.ends) await this.listPartitions(cluster);
+      isComplete = await scan.fill(cluster, this.wanted, () => {
         scan.isCancelled ||= !this.page.isOpen;
         if (!scan.isCancelled) this.draw();
       });
-    });
+    };
+    const failures = await attempt(load, this.page.session.nodeId);
     if (scan.isCancelled) return;
     this.isBusy = false;
-    this.failures = problems;
+    this.isComplete = isComplete === true;
+    this.hasFailed = isComplete === undefined;
+    this.failures = failures;
+    if (this.isTailing && !this.hasFailed) this.tail = new Tail(scan, scan.records.slice(0, this.wanted));
     this.draw();
   }
 
-  /** @param {Cluster} cluster */
+  /** @param {import("./api.js").Cluster} cluster */
   async follow(cluster) {
-    const scan = this.scan;
-    if (!this.isTailing || this.isBusy || !scan) return;
-    const skipped = await scan.follow(cluster, TAIL);
-    if (scan.isCancelled || !this.isTailing) return;
-    this.hasFollowed = true;
-    this.skipped += skipped;
-    this.wanted = TAIL;
-    this.draw();
+    if (!this.isTailing || this.isBusy || !this.scan) return;
+    if (!this.tail) return void this.read();
+    await this.tail.follow(cluster).finally(() => this.draw());
+  }
+
+  /**
+   * What an empty list says. It claims that there is nothing only if everything was read.
+   * @param {Scan} scan
+   */
+  emptyText(scan) {
+    if (this.isBusy) return "Reading…";
+    if (this.hasFailed) return "";
+    const what = scan.isSearch ? "match" : "record";
+    if (!this.isComplete)
+      return `No ${what} so far. ${this.tail ? "Older records were not read" : "Load more to go on"}.`;
+    if (scan.errors.size + (this.tail?.skipped ?? 0) > 0) return `No ${what} in what could be read.`;
+    return scan.isSearch ? "No record matches." : "There are no records here.";
+  }
+
+  /**
+   * @param {Scan} scan
+   * @param {number} shown
+   */
+  statusText(scan, shown) {
+    const { errors } = this.tail ?? scan;
+    const unreadable = scan.unreadable + (this.tail?.unreadable ?? 0);
+    const isLive = this.tail && !this.isOld;
+    const state = this.isTailing ? (isLive ? "live" : "not live") : !this.isComplete && "paused before the end";
+    const parts = [
+      plural(shown, "record"),
+      scan.isSearch && `${count(scan.scanned)} searched`,
+      unreadable > 0 && `${count(unreadable)} not readable as JSON`,
+      errors.size > 0 && `${plural(errors.size, "partition")} missing`,
+      this.isBusy ? "reading…" : state,
+      this.tail && tailCounts(this.tail),
+    ];
+    return parts.filter(Boolean).join(" · ");
   }
 
   draw() {
     const scan = this.scan;
     if (!scan) return;
-    const shown = scan.records.slice(0, this.wanted);
-    const errors = [...scan.errors]
-      .slice(0, 3)
-      .map(([partition, why]) => notice("warn", `Partition ${partition} is missing`, why));
-    const failures = (!this.isBusy && this.failures) || [];
+    const shown = this.tail?.records ?? scan.records.slice(0, this.wanted);
+    const errors = [...groupBy((this.tail ?? scan).errors, ([, why]) => why)].map(([why, failed]) => {
+      const names = failed.map(([partition]) => partition);
+      const subject = names.length === 1 ? `Partition ${names[0]} is` : `Partitions ${ranges(names)} are`;
+      return notice("warn", `${subject} missing`, why);
+    });
+    const failures = this.tail || (this.isBusy && !this.isTailing) ? [] : this.failures;
     show(
       this.problems,
       failures.map((failure) => failure.cloneNode(true)),
-      errors,
+      errors.slice(0, 3), // The status counts all.
     );
     const keyLengths = shown
       .map(({ key }) => (key ? decode(key, this.keys.value) : { text: "", kind: "" }))
       .map(({ text, kind }) => text.length + (kind ? kind.length + 4 : 0));
     this.element.style.setProperty("--key-length", String(Math.max(12, ...keyLengths)));
-    const nothing = failures.length ? "" : scan.isSearch ? "No record matches." : "There are no records here.";
     show(
       this.rows,
       shown.length
         ? shown.map((record) =>
             recordRow(record, this.keys.value, () => this.showRecord([record.partition, record.offset])),
           )
-        : h("div", "empty", this.isBusy ? "Reading…" : nothing),
+        : h("div", "empty", this.emptyText(scan)),
     );
-    const parts = [
-      plural(shown.length, "record"),
-      scan.isSearch && `${count(scan.scanned)} searched`,
-      scan.unreadable > 0 && `${count(scan.unreadable)} not readable as JSON`,
-      scan.errors.size > 0 && `${plural(scan.errors.size, "partition")} missing`,
-      this.skipped > 0 && `${count(this.skipped)} skipped to keep up`,
-      this.isBusy ? "reading…" : this.isTailing ? "live" : this.isComplete === false && "paused before the end",
-    ];
-    show(this.status, parts.filter(Boolean).join(" · "));
-    const hasMore = !scan.isExhausted() || scan.records.length > shown.length;
-    this.more.hidden = this.isBusy || this.isTailing || Boolean(this.hasFollowed) || failures.length > 0 || !hasMore;
+    show(this.status, this.statusText(scan, shown.length));
+    const hasMore = this.hasFailed || !scan.isExhausted() || scan.records.length > shown.length;
+    show(this.more, this.hasFailed ? "Try again" : "Load more");
+    this.more.hidden = this.isBusy || this.isTailing || Boolean(this.tail) || !hasMore;
   }
+}
+
+/** @param {Tail} tail */
+function tailCounts({ shown, skipped, unmatched, isExact, isSearch }) {
+  const about = isExact ? "" : "about ";
+  const parts = `${count(shown)} shown, ${about}${count(skipped)} skipped`;
+  return `${about}${count(shown + skipped + unmatched)} new: ${parts}${isSearch ? `, ${count(unmatched)} not matching` : ""}`;
 }
 
 /**

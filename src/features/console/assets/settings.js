@@ -103,16 +103,20 @@ export function settingsTable(page, resource, node, names = /./) {
     tools: changed.element,
     keepsOrder: true,
   });
-  const refresh = page.poll(async () => {
-    const request = { resources: [{ ...resource, configurationKeys: null }], includeDocumentation: true };
-    /** @type {Message[]} */
-    const settings = checked((await call("DescribeConfigs", request, node)).results[0]).configs;
-    const isDefault = (/** @type {Message} */ setting) => Number(setting.configSource === DEFAULT_SOURCE);
-    settings.sort((a, b) => isDefault(a) - isDefault(b) || a.name.localeCompare(b.name));
-    table.update(
-      settings.filter((setting) => names.test(setting.name) && (!changed.input.checked || !isDefault(setting))),
-    );
-  }, 30_000);
+  const refresh = page.poll(
+    async () => {
+      const request = { resources: [{ ...resource, configurationKeys: null }], includeDocumentation: true };
+      /** @type {Message[]} */
+      const settings = checked((await call("DescribeConfigs", request, node)).results[0]).configs;
+      const isDefault = (/** @type {Message} */ setting) => Number(setting.configSource === DEFAULT_SOURCE);
+      settings.sort((a, b) => isDefault(a) - isDefault(b) || a.name.localeCompare(b.name));
+      table.update(
+        settings.filter((setting) => names.test(setting.name) && (!changed.input.checked || !isDefault(setting))),
+      );
+    },
+    30_000,
+    { parts: [table.element] },
+  );
   return table.element;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Table: a list that can be filtered, sorted and paged. Only one page of rows is in the document, however long the list.
+// Where the columns do not fit side by side, each row becomes a block of labeled values, so that none is hidden.
 
 import { h, show } from "./dom.js";
 import { count } from "./format.js";
@@ -11,7 +12,7 @@ import { button } from "./widgets.js";
  * @property {string} title
  * @property {(row: Row) => import("./dom.js").Children} cell
  * @property {(row: Row) => number | string | undefined} [sort]
- * @property {string} [kind] classes: `number` aligns right, `wide` hides it on a phone, `name` may wrap anywhere
+ * @property {string} [kind] classes: `number` aligns right, `name` may wrap anywhere
  */
 
 const collator = new Intl.Collator("en", { numeric: true });
@@ -28,6 +29,8 @@ export class Table {
   #isDescending = false;
   #head = h("tr");
   #body = h("tbody");
+  #scroll = h("div", "scroll", h("table", {}, h("thead", {}, this.#head), this.#body));
+  #width = 0;
   #empty = h("div", "empty loading", "Loading…");
   #range = h("span");
   #previous = button("Previous", () => this.#change(this.#page - 1));
@@ -39,7 +42,7 @@ export class Table {
    * @param {Column<Row>[]} columns
    * @param {object} options
    * @param {string} options.empty what to say without rows
-   * @param {[label: string, text: (row: Row) => string]} [options.filter]
+   * @param {[label: string, text: (row: Row) => string, initial?: string]} [options.filter]
    * @param {import("./dom.js").Children} [options.tools]
    * @param {boolean} [options.keepsOrder] otherwise it starts sorted by the first column
    * @param {() => void} [options.onChange] the user has made other rows visible
@@ -49,10 +52,11 @@ export class Table {
     this.options = options;
     this.#sorted = options.keepsOrder ? undefined : columns[0];
     this.#filter.placeholder = this.#filter.ariaLabel = options.filter?.[0] ?? "";
+    this.#filter.value = options.filter?.[2] ?? "";
     const tools = options.filter && h("div", "toolbar", this.#filter, options.tools);
-    const table = h("div", "scroll", h("table", {}, h("thead", {}, this.#head), this.#body));
-    this.element = h("div", "card table", tools, table, this.#empty, this.#footer);
+    this.element = h("div", "card table", tools, this.#scroll, this.#empty, this.#footer);
     this.#drawHead();
+    new ResizeObserver(() => requestAnimationFrame(() => this.#fit())).observe(this.element);
   }
 
   /** @param {Row[]} rows */
@@ -72,7 +76,8 @@ export class Table {
     this.#page = Math.max(0, Math.min(this.#page, Math.ceil(rows.length / pageSize) - 1));
     const first = this.#page * pageSize;
     this.visible = rows.slice(first, first + pageSize);
-    const cells = (/** @type {Row} */ row) => this.columns.map(({ kind, cell }) => h("td", kind ?? "", cell(row)));
+    const cells = (/** @type {Row} */ row) =>
+      this.columns.map(({ title, kind, cell }) => h("td", { class: kind, "data-label": title }, cell(row)));
     show(
       this.#body,
       this.visible.map((row) => h("tr", {}, cells(row))),
@@ -83,6 +88,15 @@ export class Table {
     this.#footer.hidden = rows.length <= pageSize;
     this.#previous.disabled = first === 0;
     this.#next.disabled = first + pageSize >= rows.length;
+    this.#fit();
+  }
+
+  /** Only another width ends the stacking, so that changing values do not make the layout jump. */
+  #fit() {
+    const { classList, clientWidth } = this.#scroll;
+    if (clientWidth !== this.#width) classList.remove("stacked");
+    this.#width = clientWidth;
+    if (this.#scroll.scrollWidth > clientWidth) classList.add("stacked");
   }
 
   /** @param {number} page */
@@ -143,4 +157,15 @@ export function numbers(title, value, format = count, kind = "") {
  */
 export function texts(title, value, kind = "", cell = value) {
   return { title, sort: value, cell, kind };
+}
+
+/**
+ * The lines of a cell. Those after the first `shown` are counted, and open on request.
+ * @param {Node[]} lines
+ * @param {number} shown
+ */
+export function folded(lines, shown) {
+  if (lines.length <= shown + 1) return lines;
+  const summary = h("summary", { "data-key": "rest" }, `and ${count(lines.length - shown)} more`);
+  return [...lines.slice(0, shown), h("details", {}, summary, lines.slice(shown))];
 }

@@ -37,6 +37,7 @@ import {
  * @property {number} factor
  * @property {number} underReplicated
  * @property {number} offline
+ * @property {number} gaps the offline partitions and the brokers that its totals lack
  * @property {number[]} stats size of the leaders and of all replicas, offsets, bytes in, records in, bytes out, remote bytes
  */
 
@@ -46,7 +47,16 @@ async function loadTopics(cluster) {
   /** @type {Map<string, Topic>} */
   const topics = new Map();
   for (const [name, isInternal, partitions, factor, underReplicated, offline] of listed) {
-    topics.set(name, { name, isInternal, partitions, factor, underReplicated, offline, stats: Array(7).fill(0) });
+    topics.set(name, {
+      name,
+      isInternal,
+      partitions,
+      factor,
+      underReplicated,
+      offline,
+      gaps: offline + cluster.failures.size,
+      stats: Array(7).fill(0),
+    });
   }
   for (const [name, ...values] of results.flatMap(({ result }) => result.topics)) {
     const topic = topics.get(name);
@@ -122,7 +132,7 @@ export function topicsPage(page, onlyProblems) {
     const partitions = plural(sum(wanted.map((topic) => topic.partitions)), "partition");
     show(
       summary,
-      `${plural(wanted.length, "topic")} · ${partitions} · ${bytes(sum(wanted.map(({ stats }) => stats[0])))}`,
+      `${plural(wanted.length, "topic")} · ${partitions} · ${atLeast(bytes(sum(wanted.map(({ stats }) => stats[0]))), sum(wanted.map(({ gaps }) => gaps)))}`,
     );
     table.update(wanted);
     refreshCharts();
@@ -136,9 +146,14 @@ export function topicsPage(page, onlyProblems) {
     sort: ({ stats }) => stats[at],
     cell: ({ name, stats }) => {
       const history = histories.get(name);
-      const now = atLeast(byteRate(stats[at]), Number(history?.unknown.at(-1) ?? false));
-      return h("div", "rate", now, chart(history?.rates[rate] ?? [0, 0], history?.unknown ?? [], kind));
+      const now = atLeast(byteRate(stats[at]), Number(history?.unknown[rate].at(-1) ?? false));
+      return h("div", "rate", now, chart(history?.rates[rate] ?? [0, 0], history?.unknown[rate] ?? [], kind));
     },
+  });
+  /** @type {(title: string, at: number, format: typeof count) => import("./table.js").Column<Topic>} */
+  const totalColumn = (title, at, format) => ({
+    ...numbers(title, ({ stats }) => stats[at]),
+    cell: ({ stats, gaps }) => atLeast(format(stats[at]), gaps),
   });
   /** @type {import("./table.js").Column<Topic>[]} */
   const columns = [
@@ -155,8 +170,8 @@ export function topicsPage(page, onlyProblems) {
     ),
     numbers("Partitions", ({ partitions }) => partitions),
     numbers("Replicas", ({ factor }) => factor, count, "wide"),
-    numbers("Records", ({ stats }) => stats[2], count, "wide"),
-    numbers("Size", ({ stats }) => stats[0], bytes),
+    totalColumn("Records", 2, count),
+    totalColumn("Size", 0, bytes),
     numbers("Remote", ({ stats }) => stats[6] || undefined, bytes, "wide"),
     numbers("Records in", ({ stats }) => stats[4], recordRate, "wide"),
     rateColumn("Produced", 3, 0, "in"),
@@ -334,35 +349,39 @@ export function topicPage(page, topic, tab = "records", ...place) {
     menu,
     Object.hasOwn(contents, tab) && contents[tab](),
   );
-  const refresh = page.poll(async (cluster) => {
-    const [rows, histories] = await Promise.all([loadPartitions(cluster, topic), loadHistories(cluster, [topic])]);
-    const offline = rows.filter(({ end }) => end === undefined).length;
-    const shape = [
-      h(
-        "div",
-        {},
-        `${atLeast(plural(sum(rows.map((row) => retained(row) ?? 0)), "record"), offline)} `,
-        offline > 0 && badge("bad", `${count(offline)} offline`),
-      ),
-      h(
-        "div",
-        {},
-        `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length - rows[0]?.adding.length}`,
-      ),
-    ];
-    const remote = sum(rows.map((row) => row.remote ?? 0));
-    const pending = sum(rows.map((row) => row.pending ?? 0));
-    show(
-      cards,
-      stat(
-        remote + pending > 0 ? "Local size" : "Size",
-        atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline),
-        shape,
-      ),
-      remote + pending > 0 &&
-        stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
-      trafficCards(histories.get(topic) ?? addHistories([])),
-    );
-    partitions.update(rows);
-  });
+  const refresh = page.poll(
+    async (cluster) => {
+      const [rows, histories] = await Promise.all([loadPartitions(cluster, topic), loadHistories(cluster, [topic])]);
+      const offline = rows.filter(({ end }) => end === undefined).length;
+      const shape = [
+        h(
+          "div",
+          {},
+          `${atLeast(plural(sum(rows.map((row) => retained(row) ?? 0)), "record"), offline)} `,
+          offline > 0 && badge("bad", `${count(offline)} offline`),
+        ),
+        h(
+          "div",
+          {},
+          `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length - rows[0]?.adding.length}`,
+        ),
+      ];
+      const remote = sum(rows.map((row) => row.remote ?? 0));
+      const pending = sum(rows.map((row) => row.pending ?? 0));
+      show(
+        cards,
+        stat(
+          remote + pending > 0 ? "Local size" : "Size",
+          atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline),
+          shape,
+        ),
+        remote + pending > 0 &&
+          stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
+        trafficCards(histories.get(topic) ?? addHistories([])),
+      );
+      partitions.update(rows);
+    },
+    undefined,
+    { parts: [cards, partitions.element] },
+  );
 }

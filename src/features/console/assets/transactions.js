@@ -4,7 +4,7 @@
 import { chunks } from "./api.js";
 import { h, link } from "./dom.js";
 import { count, duration } from "./format.js";
-import { numbers, Table, texts } from "./table.js";
+import { folded, numbers, Table, texts } from "./table.js";
 import { badge, checkbox } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
@@ -14,8 +14,21 @@ function isOpen({ transactionState: state }) {
   return state === "Ongoing" || state.startsWith("Prepare");
 }
 
-/** @param {import("./page.js").Page} page */
-export function transactionsPage(page) {
+/** @param {Message} transaction */
+function searchText({ transactionalId, transactionState, producerId, topics = [] }) {
+  return [
+    transactionalId,
+    transactionState,
+    producerId,
+    ...topics.map((/** @type {Message} */ { topic }) => topic),
+  ].join(" ");
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {string} [filter] what the filter starts with
+ */
+export function transactionsPage(page, filter) {
   const onlyOpen = checkbox("Only open", () => refresh());
   const age = (/** @type {Message} */ one) =>
     one.transactionStartTimeMs >= 0 ? Math.max(0, Date.now() - one.transactionStartTimeMs) / 1000 : undefined;
@@ -38,18 +51,19 @@ export function transactionsPage(page) {
       title: "Partitions",
       kind: "wide name",
       cell: ({ topics = [] }) =>
-        topics
-          .slice(0, 10)
-          .map((/** @type {Message} */ { topic, partitions }) =>
+        folded(
+          topics.map((/** @type {Message} */ { topic, partitions }) =>
             h("div", {}, link(topic, "topics", topic), h("span", "muted", ` × ${count(partitions.length)}`)),
           ),
+          5,
+        ),
     },
     numbers("Producer id", (one) => one.producerId, String, "wide"),
     numbers("Coordinator", (one) => one.coordinator, String, "wide"),
   ];
   const table = new Table(columns, {
     empty: "There are no transactional ids to show.",
-    filter: ["Filter transactional ids", (one) => one.transactionalId],
+    filter: ["Filter by id or topic", searchText, filter],
     tools: onlyOpen.element,
     keepsOrder: true,
   });
