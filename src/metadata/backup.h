@@ -14,5 +14,7 @@ inline constexpr std::string_view kBackupResource = "#backup";
 inline constexpr std::string_view kBackupDefaultContinuous = "default.continuous";
 /// Of ottla.version: the node reads restore points of format 2, and knows ottla.backup.enable.
 inline constexpr int16_t kContinuousBackupLevel = 4;
+/// The broker confirms the backups of idle partitions, and its barriers wait for all partitions.
+inline constexpr int16_t kConfirmedBackupLevel = 5;
 
 }  // namespace ottla::metadata

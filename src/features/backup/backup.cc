@@ -37,25 +37,19 @@ using std::chrono::seconds;
 
 constexpr size_t kMinPackBytes = 256U << 10U;
 constexpr size_t kMaxPackBytes = 4U << 20U;
-/// With the time for a report to reach a point, a restore lacks at most 30 s.
-constexpr int64_t kMaxDefaultIntervalMs = 20'000;
 
 /// All follow from ottla.backup.interval.ms.
 struct Intervals {
     explicit Intervals(const Settings& settings)
-        : round(std::max<int64_t>(
-              settings.is_set(setting::kOttlaBackupIntervalMs)
-                  ? settings.number(setting::kOttlaBackupIntervalMs)
-                  : std::min(settings.number(setting::kRemoteLogManagerTaskIntervalMs),
-                             kMaxDefaultIntervalMs),
-              20)) {}
+        : round(remote::backup_interval_ms(settings)),
+          idle(remote::confirmation_interval_ms(settings)) {}
 
     milliseconds round;
     milliseconds tick = std::min<milliseconds>(round, seconds(1));
     /// Of a broker that waits for a report or a point.
     milliseconds poll = std::clamp<milliseconds>(round / 6, tick, seconds(30));
     /// An idle cluster writes a point this often, to show that it can.
-    milliseconds idle = std::clamp<milliseconds>(10 * round, seconds(5), seconds(300));
+    milliseconds idle;
     /// How long each broker waits for those before it to write a point.
     milliseconds takeover = std::clamp<milliseconds>(2 * round, seconds(5), seconds(60));
     milliseconds probe = std::clamp<milliseconds>(round, seconds(5), seconds(30));
@@ -485,12 +479,15 @@ private:
         remote::BackupReport report;
         report.broker = services_.node.id;
         report.retention = remote::retention_settings(services_.metadata.settings());
+        auto confirm = [&round](Backup& there) { return there.partitions_.confirm(round); };
+        const bool has_confirmed = co_await on_each_shard(confirm);
         report.passed_barrier = barrier_;
         auto check = [&](Backup& there) { return there.partitions_.check_barrier(report); };
         const bool is_waiting = co_await on_each_shard(check);
         if (is_waiting) report.passed_barrier = 0;
         const std::pair passed(report.passed_barrier, report.leaderships);
-        const bool has_changes = round.has_changes || report.retention != reported_retention_ ||
+        const bool has_changes = round.has_changes || has_confirmed ||
+                                 report.retention != reported_retention_ ||
                                  (report.passed_barrier != 0 && passed != reported_barrier_);
         // A report can be lost, so it is repeated until a point has it.
         if (!has_changes && runtime().now() < next_repetition_) co_return Status();

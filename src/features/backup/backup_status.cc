@@ -70,7 +70,7 @@ void BackupStatus::report(Activity activity, const Status& outcome) {
 void BackupStatus::update(const remote::RestorePointPtr& newest,
                           const remote::PointList& list,
                           const remote::MissingSegments& missing,
-                          OldestUnsaved oldest,
+                          const OldestUnsaved& oldest,
                           Duration max_age,
                           int64_t clock_correction_ms) {
     const WallTime now = services_.ports.runtime.wall_time();
@@ -100,6 +100,12 @@ void BackupStatus::update(const remote::RestorePointPtr& newest,
         std::chrono::seconds(seconds_since(*started_at_)) > 5 * kBackupProblemDelay)
         point_problems_.push_back(
             fmt::format("this node has seen no new restore point for {} s", point_age_.value()));
+    constexpr size_t kMaxNamedTopics = 10;
+    for (const remote::FindingText& line :
+         remote::describe_findings(oldest.findings, kMaxNamedTopics))
+        point_problems_.push_back(line.text +
+                                  ". Check the store, open transactions, and "
+                                  "remote.log.manager.copy.max.bytes.per.second");
     if (newest && !newest->missing_packs.empty())
         point_problems_.push_back(
             fmt::format("the newest restore point lacks {} object(s), such as {}",

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ottla/metrics.h"
+#include "remote/backup/findings.h"
 #include "remote/backup/point_history.h"
 #include "shard/services.h"
 
@@ -19,6 +20,8 @@ namespace ottla::backup {
 struct OldestUnsaved {
     WallTime copied{INT64_MAX};
     WallTime tiered{INT64_MAX};
+    /// Of the partitions that this broker leads.
+    std::vector<remote::BackupFinding> findings;
 };
 
 /// Unlike a start, a stop or a change of leader.
@@ -35,7 +38,7 @@ public:
     void update(const remote::RestorePointPtr& newest,
                 const remote::PointList& list,
                 const remote::MissingSegments& missing,
-                OldestUnsaved oldest,
+                const OldestUnsaved& oldest,
                 Duration max_age,
                 int64_t clock_correction_ms);
     [[nodiscard]] std::vector<std::string> problems() const;

@@ -12,7 +12,6 @@
 #include "remote/backup/offset_barrier.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
-#include "storage/segment/producer_state.h"
 
 namespace ottla::backup {
 
@@ -139,6 +138,20 @@ void LedPartitions::note_outcome(const broker::PartitionKey& key,
                  fmt::format("{}-{}: {}", topic->name, key.index.value(), outcome.error().detail));
 }
 
+Task<bool> LedPartitions::confirm(const CopyRound& round) {
+    // All brokers confirm in the same round, so one point has all their reports.
+    const int64_t now = services_.ports.runtime.wall_time().value();
+    const WallTime due{now -
+                       (now % remote::confirmation_interval_ms(services_.metadata.settings()))};
+    bool has_confirmed = false;
+    TimeSlice slice(services_.ports.runtime);
+    for (auto& [key, entry] : entries_) {
+        if (entry.copier.confirm(due, round)) has_confirmed = true;
+        if (slice.is_over()) co_await slice.yield();
+    }
+    co_return has_confirmed;
+}
+
 Task<bool> LedPartitions::note_barrier(uint64_t barrier) {
     uint64_t leaderships = 0;
     std::vector<std::pair<broker::PartitionKey, Offset>> ends;
@@ -151,9 +164,8 @@ Task<bool> LedPartitions::note_barrier(uint64_t barrier) {
             const storage::Log& log = partition.log();
             leaderships +=
                 remote::leadership_hash({key.topic_id, key.index}, partition.leadership().epoch);
-            // The marker of a committed transaction may still be on its way here.
-            if (!broker::is_internal_topic(partition.log_name().topic) &&
-                (log.first_open_transaction() || log.producers().has_ended_transactions()))
+            // Not the last stable offset: the marker of a committed transaction may still be on its way.
+            if (!broker::is_internal_topic(partition.log_name().topic) && log.log_end() > Offset{0})
                 ends.emplace_back(key, log.log_end());
         }
         if (slice.is_over()) co_await slice.yield();
@@ -173,9 +185,8 @@ Task<bool> LedPartitions::check_barrier(remote::BackupReport& report) {
         const auto [key, end] = barrier_ends_.back();
         replication::Partition* const partition = services_.partitions.find(key);
         const auto entry = entries_.find(key);
-        const bool is_excluded =
-            partition != nullptr && !backup_form(services_, *partition).is_current();
-        if (!is_excluded && (entry == entries_.end() || entry->second.copier.records_end() < end))
+        if ((entry == entries_.end() || entry->second.copier.records_end() < end) &&
+            (partition == nullptr || backup_form(services_, *partition).is_current()))
             co_return true;
         if (slice.is_over()) co_await slice.yield();
     }
@@ -196,6 +207,25 @@ Task<bool> LedPartitions::has_new_schemas(broker::PartitionKey key) {
     if (partition == nullptr || !is_backed_up(*partition)) co_return false;
     const Offset end = partition->log().last_stable_offset();
     co_return std::exchange(schemas_end_, end) != end;
+}
+
+/// `arrived`: the time of the oldest record that the point lacks, which only the leader knows.
+void LedPartitions::judge_lag(const replication::Partition& partition,
+                              const remote::RestorePoint& point,
+                              WallTime arrived,
+                              OldestUnsaved& oldest) const {
+    const remote::PartitionId id{partition.topic_id(), partition.log_name().partition};
+    const remote::PartitionBackupPtr stored = point.find_restorable(id);
+    if (!stored) return;
+    remote::PartitionEvidence evidence{.topic = partition.log_name().topic,
+                                       .index = id.second,
+                                       .source = remote::PartitionEvidence::Source::tail,
+                                       .end = stored->records_end(),
+                                       .expected = services_.ports.runtime.wall_time()};
+    (point.safe_offsets.contains(id) ? evidence.held_since : evidence.as_of) =
+        std::max(arrived, remote::complete_at(*stored));
+    remote::judge_partition(evidence, remote::max_normal_lag_ms(services_.metadata.settings()),
+                            oldest.findings);
 }
 
 /// For the records from before this broker has led the partition.
@@ -247,6 +277,9 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
             limit_arrivals(arrivals);
             WallTime& time = awaits_segments ? oldest.tiered : oldest.copied;
             if (!arrivals.empty()) time = std::min(time, arrivals.front().second);
+            // The partition may have gone while its first timestamp was read.
+            if (point && is_known && !awaits_segments && !arrivals.empty())
+                judge_lag(partition, *point, arrivals.front().second, oldest);
         }
         if (slice.is_over()) co_await slice.yield();
         at = all.upper_bound(key);

@@ -24,6 +24,8 @@ public:
     /// Until the packs are full, or only tails are left that the quota does not admit.
     Task<bool> copy(CopyRound& round);
     Task<bool> add_to(remote::BackupReport& report, const CopyRound& round);
+    /// Says of idle partitions that their backups are still complete. Returns whether that needs a report.
+    Task<bool> confirm(const CopyRound& round);
     /// Notes the log ends that the backups have to reach to pass it (remote/backup/offset_barrier.h).
     Task<bool> note_barrier(uint64_t barrier);
     /// Returns whether it has yet to be passed here.
@@ -55,6 +57,10 @@ private:
                       const Result<bool>& outcome,
                       CopyRound& round);
     [[nodiscard]] bool has_work() const { return !queue_.empty() || !tails_.empty(); }
+    void judge_lag(const replication::Partition& partition,
+                   const remote::RestorePoint& point,
+                   WallTime arrived,
+                   OldestUnsaved& oldest) const;
     Task<WallTime> first_timestamp(replication::Partition& partition, Offset from) const;
 
     const broker::Services& services_;

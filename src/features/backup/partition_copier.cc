@@ -12,12 +12,12 @@
 #include "features/backup/tail_copier.h"
 #include "ottla/workers.h"
 #include "remote/backup/coverage.h"
+#include "remote/backup/findings.h"
 #include "remote/backup/log_copy.h"
 #include "remote/backup/log_tail.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
 #include "storage/log/cleaned_end.h"
-#include "storage/segment/producer_state.h"
 
 namespace ottla::backup {
 
@@ -65,12 +65,12 @@ PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& part
         return {form, form.has_tail ? log.log_start() : Offset{0}, {}, 0, false};
     if (form.kind == BackupKind::batches)
         return {form, log.log_start(), log.last_stable_offset(), log.size_bytes(),
-                commits_transactions(partition)};
+                is_held_back(partition)};
     return {form, log.log_start(), partition.remote_tier()->uploaded_end(partition), 0, false};
 }
 
-bool PartitionCopier::commits_transactions(replication::Partition& partition) const {
-    return commits_ && partition.log().producers().has_ended_transactions() &&
+bool PartitionCopier::is_held_back(const replication::Partition& partition) const {
+    return (commits_ || partition.log_name().topic == broker::kShareStateTopic) &&
            remote::is_continuous(services_.metadata.image(), services_.metadata.settings());
 }
 
@@ -145,6 +145,19 @@ Task<Result<bool>> PartitionCopier::step_tail(CopyRound& round) {
     backups_.add(std::move(next));
     round.has_changes = true;
     co_return is_complete;
+}
+
+bool PartitionCopier::confirm(WallTime due, const CopyRound& round) {
+    const remote::PartitionBackup& last = backups_.latest();
+    if (remote::complete_at(last) >= due || update_ || !is_own(last, round) ||
+        (!last.tail && last.kind != BackupKind::batches))
+        return false;
+    const Result<replication::Partition*> partition = leader();
+    if (!partition || last.records_end() < (*partition)->high_watermark()) return false;
+    remote::PartitionBackup next = last;
+    (next.tail ? next.tail->complete_at : next.written) = services_.ports.runtime.wall_time();
+    backups_.add(std::move(next));
+    return true;
 }
 
 void PartitionCopier::add_to(remote::BackupReport& report, const CopyRound& round) const {
@@ -336,14 +349,14 @@ Status PartitionCopier::finish(CopyRound& round) {
             next.tail->complete_at = next.written;
     }
     // The copy may have got further than the state that it began with.
-    next.has_transactions = commits_transactions(*partition);
+    next.is_held_back = is_held_back(*partition);
     copied_ = update_->state;
     if (update_->is_full) cleaner_at_copy_ = update_->cleaner;
     const remote::PartitionBackup& last = backups_.latest();
     const bool has_same_content = is_own(last, round) && next.generation == last.generation &&
                                   next.kind == last.kind && next.log_start == last.log_start &&
                                   next.extents == last.extents && next.tail == last.tail &&
-                                  next.has_transactions == last.has_transactions;
+                                  next.is_held_back == last.is_held_back;
     if (has_same_content && next.end == last.end) return {};
     // Repeated commits move only the end, which can wait for another report.
     if (!has_same_content || !commits_) round.has_changes = true;

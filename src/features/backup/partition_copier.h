@@ -52,12 +52,14 @@ public:
     /// The same for the tail, which only continues an update of this leader.
     [[nodiscard]] bool needs_tail_step(const CopyRound& round) const;
     Task<Result<bool>> step_tail(CopyRound& round);
+    /// Renews the time of a complete backup that is older than `due`, and returns whether it has.
+    bool confirm(WallTime due, const CopyRound& round);
     void add_to(remote::BackupReport& report, const CopyRound& round) const;
     [[nodiscard]] Offset records_end() const { return backups_.latest().records_end(); }
 
 private:
     /// While this stays the same, there is nothing to do: the form, start, end, size and
-    /// `has_transactions`.
+    /// `is_held_back`.
     using LogState = std::tuple<BackupForm, Offset, Offset, uint64_t, bool>;
     /// It changes with each compaction: how far the log is cleaned, and the number of purges.
     using CleanerState = std::pair<Offset, int32_t>;
@@ -73,7 +75,7 @@ private:
     };
 
     [[nodiscard]] LogState state_of(replication::Partition& partition) const;
-    [[nodiscard]] bool commits_transactions(replication::Partition& partition) const;
+    [[nodiscard]] bool is_held_back(const replication::Partition& partition) const;
     static CleanerState cleaner_state(replication::Partition& partition);
     [[nodiscard]] bool has_overdue_values(replication::Partition& partition) const;
     [[nodiscard]] bool has_lost_records(replication::Partition& partition,

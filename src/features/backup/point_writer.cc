@@ -90,8 +90,8 @@ Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
     Runtime& runtime = store_.runtime();
     const bool is_stored = image_ && !collector_.missing_packs().contains(metadata_.key);
     if (is_stored && image_->end == image->end) co_return Status();
-    const std::string password =
-        services_.node.settings.find(setting::kOttlaBackupKey).value_or("");
+    const std::string password = backup_key();
+    Buffer secrets;
     const uint64_t unique = runtime.random();
     const Uuid salt = make_uuid(unique, runtime.random());
     remote::ClusterHead head;
@@ -113,6 +113,7 @@ Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
         if (is_stored && records_hash == records_hash_) return Buffer();
         head.records = saved.records;
         head.secret_count = saved.secret_count;
+        secrets = saved.secrets;
         if (!password.empty() && !saved.secrets.empty())
             head.secrets = Buffer::copy_of(security::seal(password, salt, saved.secrets.text()));
         Buffer encoded = remote::encode_head(head);
@@ -130,6 +131,7 @@ Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
         CO_TRY_STATUS(co_await store_.write(extent.key, bytes));
         metadata_epoch_ = image->epoch;
         records_ = head.records;
+        secrets_ = secrets;
         has_changes_ = true;
     }
     metadata_ = std::move(extent);
@@ -149,10 +151,29 @@ Task<Result<std::optional<remote::BackupLoss>>> PointWriter::compare_metadata(
     if (!head && !remote::is_damage(head.error())) co_return std::unexpected(head.error());
     point_records_ = head ? head->records : Buffer();
     auto compare = [&] {
+        const auto secrets = head && !head->secrets.empty()
+                                 ? security::unseal(backup_key(), head->secrets.text())
+                                 : std::nullopt;
+        point_secrets_ = Buffer::copy_of(secrets.value_or(""));
         return remote::find_lost_metadata(*image_, before,
                                           head ? head->topics : std::vector<Uuid>());
     };
     co_return co_await run_on_worker(store_.runtime(), compare);
+}
+
+std::string PointWriter::backup_key() const {
+    return services_.node.settings.find(setting::kOttlaBackupKey).value_or("");
+}
+
+std::vector<std::string> PointWriter::changes_since(const remote::RestorePoint& before) const {
+    if (metadata_.key == before.metadata.key) return before.changes;
+    std::vector<std::string> changes = remote::describe_metadata_changes(point_records_, records_);
+    const std::string password = backup_key();
+    if (password.empty() || point_records_.empty()) return changes;
+    std::string of_users = remote::describe_secret_changes(point_secrets_, secrets_, password,
+                                                           before.metadata.key + metadata_.key);
+    if (!of_users.empty()) changes.push_back(std::move(of_users));
+    return changes;
 }
 
 void PointWriter::add_history(remote::RestorePoint& point,
@@ -196,9 +217,7 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
     if (before.name.generation == generation()) {
         point.partitions = before.partitions;
         point.retention = before.retention;
-        point.changes = metadata_.key == before.metadata.key
-                            ? before.changes
-                            : remote::describe_metadata_changes(point_records_, records_);
+        point.changes = changes_since(before);
     }
     next.loss = remote::merge_reports(point, *image_, reports_);
     if (!remote::can_read_tails(*image_)) remote::drop_tails(point);
@@ -268,6 +287,7 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Ins
         CHECK(!next.point.metadata.key.empty(), "a point is written after its metadata");
         CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
         point_records_ = records_;
+        point_secrets_ = secrets_;
         co_await collector_.add(next.point);
         if (next.point.purged != before->purged) has_new_purges_ = true;
         next_update_ = std::max(next_update_, runtime.now() + pause_after(next.bytes.size()));

@@ -72,6 +72,8 @@ private:
                               metadata::ConfigValues retention,
                               bool is_continuous,
                               bool is_due) const;
+    [[nodiscard]] std::string backup_key() const;
+    [[nodiscard]] std::vector<std::string> changes_since(const remote::RestorePoint& before) const;
     void add_history(remote::RestorePoint& point, const remote::RestorePoint& before) const;
     Task<Status> hold(remote::BackupName point, remote::BackupLoss loss);
 
@@ -90,6 +92,9 @@ private:
     /// Its records, and those of the newest point, which are empty if they cannot be read.
     Buffer records_;
     Buffer point_records_;
+    /// The same for the users and tokens.
+    Buffer secrets_;
+    Buffer point_secrets_;
     bool may_purge_ = false;
     bool has_new_purges_ = false;
     bool has_changes_ = true;

@@ -5,9 +5,9 @@
 
 #include "base/settings/process.h"
 #include "config/http_listeners.h"
+#include "metadata/backup.h"
 #include "metadata/extensions.h"
 #include "metadata/features.h"
-#include "metadata/undelete.h"
 #include "node/directories/log_directories.h"
 
 namespace ottla::node {
@@ -28,7 +28,8 @@ void add_feature_ranges(Request& request, const metadata::MetadataImage& image) 
         const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
         request.features.push_back({name, range.min, most});
     }
-    request.features.push_back({std::string(metadata::kOttlaVersion), 0, metadata::kUnverifiedCopiesLevel});
+    request.features.push_back(
+        {std::string(metadata::kOttlaVersion), 0, metadata::kConfirmedBackupLevel});
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "remote/backup/metadata_changes.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdint>
 #include <map>
@@ -9,10 +10,13 @@
 #include <utility>
 #include <variant>
 
+#include "base/base64.h"
 #include "base/uuid.h"
 #include "metadata/image.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
+#include "remote/backup/heads.h"
+#include "security/sealed_box.h"
 
 namespace ottla::remote {
 
@@ -20,6 +24,7 @@ namespace {
 
 constexpr size_t kMaxNamedChanges = 20;
 constexpr size_t kMaxChangeLength = 400;
+constexpr std::string_view kSecretChanges = "changes of users, passwords or delegation tokens";
 
 /// The value of each thing that an operator decides, by its description.
 using Decisions = std::map<std::string, std::string>;
@@ -58,6 +63,13 @@ Decisions decisions_in(const Buffer& records) {
         if (const auto* acl = std::get_if<protocol::AccessControlEntryRecord>(record))
             found[fmt::format("ACL {} of {} on {}", to_string(acl->id), acl->principal,
                               acl->resource_name)] = "added";
+        // What follows the zero byte is compared, but not shown.
+        if (const auto* user = std::get_if<protocol::UserScramCredentialRecord>(record))
+            found["user " + user->name] +=
+                std::string("new password") + '\0' + std::string(user->stored_key.text());
+        if (const auto* token = std::get_if<protocol::DelegationTokenRecord>(record))
+            found[fmt::format("token {} of {}", token->token_id, token->owner)] =
+                fmt::format("expires at {}", token->expiration_timestamp);
     }
     for (const auto& [id, topic] : topics)
         found["topic " + topic.first] =
@@ -65,13 +77,11 @@ Decisions decisions_in(const Buffer& records) {
     return found;
 }
 
-}  // namespace
-
-std::vector<std::string> describe_metadata_changes(const Buffer& before, const Buffer& after) {
-    if (before.empty()) return {kUnknownChanges};
+std::vector<std::string> changes_between(const Buffer& before, const Buffer& after) {
     std::vector<std::string> changes;
     size_t count = 0;
     const auto note = [&](std::string_view subject, std::string_view value) {
+        value = value.substr(0, value.find('\0'));
         if (++count <= kMaxNamedChanges)
             changes.push_back(fmt::format("{}: {}", subject, value).substr(0, kMaxChangeLength));
     };
@@ -83,6 +93,38 @@ std::vector<std::string> describe_metadata_changes(const Buffer& before, const B
     for (const auto& [subject, value] : earlier) note(subject, "deleted");
     if (count > changes.size()) changes.push_back(fmt::format("{} more", count - changes.size()));
     return changes;
+}
+
+}  // namespace
+
+std::vector<std::string> describe_metadata_changes(const Buffer& before, const Buffer& after) {
+    if (before.empty()) return {kUnknownChanges};
+    return changes_between(before, after);
+}
+
+std::string describe_secret_changes(const Buffer& before,
+                                    const Buffer& after,
+                                    std::string_view password,
+                                    std::string_view unique) {
+    // Encrypted and in base64, this stays below the 1,024 bytes of a text in a point.
+    constexpr size_t kMaxPlainBytes = 600;
+    const std::vector<std::string> changes = changes_between(before, after);
+    if (changes.empty()) return {};
+    const std::string plain = fmt::format("{}", fmt::join(changes, "; ")).substr(0, kMaxPlainBytes);
+    const Uuid salt = make_uuid(content_hash(Buffer::copy_of(unique)),
+                                content_hash(Buffer::copy_of(fmt::format("{} 2", unique))));
+    return fmt::format("{}: {}", kSecretChanges, to_base64(security::seal(password, salt, plain)));
+}
+
+std::string readable_change(const std::string& change, std::string_view password) {
+    if (!change.starts_with(kSecretChanges)) return change;
+    const auto box = from_base64(std::string_view(change).substr(change.rfind(' ') + 1));
+    const auto plain = box ? security::unseal(password, *box) : std::nullopt;
+    return std::string(kSecretChanges) + (plain ? ": " + *plain : "");
+}
+
+bool is_change_of_rights(std::string_view change) {
+    return change.starts_with(kSecretChanges) || change.starts_with("ACL ");
 }
 
 }  // namespace ottla::remote

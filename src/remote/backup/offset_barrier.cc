@@ -61,7 +61,9 @@ bool have_all_passed(const RestorePoint& point,
 }
 
 bool has_same_commits(const PartitionBackup& one, const PartitionBackup& other) {
-    return one.end == other.end && one.history_start == other.history_start;
+    // Repeated commits move only the end.
+    return (one.end == other.end || one.extents == other.extents) &&
+           one.history_start == other.history_start;
 }
 
 }  // namespace
@@ -84,7 +86,7 @@ void advance_barrier(RestorePoint& point,
     point.barrier = before.barrier;
     const bool is_passed = before.barrier == 0 || have_all_passed(point, image, reports);
     for (const auto& [id, backup] : point.partitions) {
-        if (!backup->has_transactions) continue;
+        if (!backup->is_held_back) continue;
         const auto awaited = before.awaited_offsets.find(id);
         const bool is_awaited = awaited != before.awaited_offsets.end();
         PartitionBackupPtr safe =

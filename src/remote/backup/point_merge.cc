@@ -20,6 +20,10 @@ bool supersedes(const PartitionBackup& next, const PartitionBackup& before, bool
         return is_leader && next.history_start > before.history_start;
     if (next.revision <= before.revision) return false;
     if (!next.has_form_of(before)) return is_leader;
+    // A former leader cannot know that the backup is still complete.
+    if (!is_leader && next.records_end() == before.records_end() && next.writer == before.writer &&
+        next.leader_epoch == before.leader_epoch && next.log_start == before.log_start)
+        return false;
     if (before.tail && (next.tail ? next.tail->end < before.tail->end : !is_leader)) return false;
     return next.end >= before.end && (is_leader || next.leader_epoch >= before.leader_epoch);
 }
@@ -31,10 +35,10 @@ bool has_partition(const metadata::MetadataImage& image, const PartitionId& id) 
 }
 
 void drop_tail(PartitionBackupPtr& backup) {
-    if (!backup->tail && !backup->has_transactions) return;
+    if (!backup->tail && !backup->is_held_back) return;
     PartitionBackup without = *backup;
     without.tail.reset();
-    without.has_transactions = false;
+    without.is_held_back = false;
     without.writer = 0;  // So that its leader notices.
     backup = std::make_shared<const PartitionBackup>(std::move(without));
 }

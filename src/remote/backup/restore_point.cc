@@ -44,7 +44,7 @@ auto stored_fields(Is<LogTail> auto& of) {
 }
 
 // Those that follow in format 2.
-auto added_fields(Is<PartitionBackup> auto& of) { return std::tie(of.tail, of.has_transactions); }
+auto added_fields(Is<PartitionBackup> auto& of) { return std::tie(of.tail, of.is_held_back); }
 auto added_fields(Is<BackupReport> auto& of) { return std::tie(of.passed_barrier, of.leaderships); }
 auto added_fields(Is<RestorePoint> auto& of) {
     return std::tie(of.safe_offsets, of.awaited_offsets, of.barrier);
@@ -52,7 +52,7 @@ auto added_fields(Is<RestorePoint> auto& of) {
 
 int16_t format_of(const PartitionBackups& partitions, bool has_added_fields) {
     const auto is_new = [](const auto& one) {
-        return one.second->tail || one.second->has_transactions;
+        return one.second->tail || one.second->is_held_back;
     };
     return has_added_fields || std::ranges::any_of(partitions, is_new) ? kTailFormat : kHeadFormat;
 }

@@ -48,7 +48,7 @@ struct LogTail {
     Offset start{0};
     Offset end{0};
     LeaderEpoch last_epoch = kNoLeaderEpoch;
-    /// When it last reached the last stable offset.
+    /// When it last reached the last stable offset. The leader of an idle log renews this (findings.h).
     WallTime complete_at = kNoTimestamp;
     std::vector<TailPart> parts;
     /// Behind the parts, in shared packs.
@@ -79,8 +79,8 @@ struct PartitionBackup {
     // Of format 2.
     /// Never with the kind `batches`.
     std::optional<LogTail> tail;
-    /// Of `__consumer_offsets`: transactions commit offsets here (offset_barrier.h).
-    bool has_transactions = false;
+    /// It has the positions of groups, which wait for a barrier (offset_barrier.h).
+    bool is_held_back = false;
 
     [[nodiscard]] uint64_t content_bytes() const;
     /// With the tail.
@@ -141,7 +141,7 @@ struct RestorePoint {
     std::set<std::string> missing_packs;
 
     // Of format 2 (offset_barrier.h).
-    /// Earlier backups of `__consumer_offsets`, which a restore takes instead of those in `partitions`.
+    /// Earlier backups of groups' positions, which a restore takes instead of those in `partitions`.
     PartitionBackups safe_offsets;
     /// They replace those once all brokers have passed `barrier`. It is 0 without any.
     PartitionBackups awaited_offsets;

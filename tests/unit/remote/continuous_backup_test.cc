@@ -207,7 +207,7 @@ public:
         point.partitions[offsets] = std::make_shared<const PartitionBackup>(
             PartitionBackup{.kind = PartitionBackup::Kind::batches,
                             .end = Offset{offsets_end},
-                            .has_transactions = true});
+                            .is_held_back = true});
         advance_barrier(point, before, image, reports, ++barriers);
         return point.find_restorable(offsets)->end.value();
     }
