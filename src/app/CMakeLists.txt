@@ -20,6 +20,7 @@ ottla_module(restore PROTOCOL COLD
         restore/restore_logs.cc restore/restore_node.cc restore/restore_plan.cc restore/schema_ids.cc
     UNIT restore/batch_lookup.cc restore/later_segments.cc restore/point_reader.cc
         restore/read_backup.cc restore/store_index.cc
+    UNIT restore/held_positions.cc restore/later_records.cc restore/newest_rights.cc restore/rights.cc
     UNIT restore/running_brokers.cc restore/store_takeover.cc)
 ottla_module(app_commands PROTOCOL COLD
     UNIT cli/acl_changes.cc cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc
@@ -52,7 +53,7 @@ ottla_module(app_commands PROTOCOL COLD
         inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/journal.cc inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc
         inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc
-    UNIT restore/orphans_command.cc restore/restore_command.cc restore/restore_report.cc
+    UNIT restore/list_points.cc restore/orphans_command.cc restore/restore_command.cc restore/restore_report.cc
     UNIT restore/recover_command.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)

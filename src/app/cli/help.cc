@@ -251,15 +251,18 @@ Run it on every node of the new cluster before that node's first start (docs/RES
 
   FILE                 the node's configuration, as for `ottla start`
   --dry-run            verify the backup and show what would come back; safe at any time
-  --list               show the restore points; safe at any time
+  --list               show the restore points and what each lacks; safe at any time
+  --verify             with --list: also download the records and check them
+  --topic NAME         with --list or --rehearse: only this topic; repeatable
   --at TIME            use the last point up to this time; default: the newest whole one
-  --reattach           also bring back the segments that the point does not name
+  --reattach           also bring back the later records of plain and tiered topics
+  --point-rights       take the point's users, tokens and ACLs; default: the newest
   --rehearse           make a cluster that reads the store and never writes to it
   --release TIME       let the held points up to this time expire
   --reclaim            give the store back to this node's cluster, from a restore that has taken it
   --brokers 1,2,3      the brokers of the new cluster; default: those of the old one
   --standalone         make this controller, and no other, the first voter of a dynamic quorum
-  --accept-loss        go on without what is missing or corrupt, and abandon later segments
+  --accept-loss        go on without what is missing or corrupt, and abandon later records
   --force              take the store from a cluster that seems to run, or from another restore
   --ignore-formatted   succeed without a change if the node has data
 

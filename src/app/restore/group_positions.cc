@@ -32,6 +32,8 @@ Result<RecordValue> cut_commit(const RestorePlan& plan,
         plan.find(plan.image.topic(key.topic), key.partition);
     if (partition == nullptr) return std::nullopt;
     const Offset max_offset = is_withheld ? partition->head.log_start : partition->end();
+    if (commit.value.offset >= 0)
+        commit.value.offset = std::max(commit.value.offset, partition->head.log_start.value());
     commit.value.offset = std::min(commit.value.offset, max_offset.value());
     if constexpr (requires { commit.value.leader_epoch; })
         commit.value.leader_epoch = kNoLeaderEpoch.value();
@@ -42,13 +44,16 @@ Result<RecordValue> cut_commit(const RestorePlan& plan,
 
 template <class Key, class Value>
 Result<RecordValue> cut_share_state(const RestorePlan& plan,
+                                    bool is_withheld,
                                     const Buffer& key_bytes,
                                     const Buffer& value_bytes) {
     TRY(const Key key, protocol::decode_record_key<Key>(key_bytes));
     TRY(auto state, protocol::decode_record_value<Value>(value_bytes));
     const RestoredPartition* const partition =
         plan.find(plan.image.topic(key.topic_id), key.partition);
-    const int64_t end = partition == nullptr ? 0 : partition->end().value();
+    int64_t end = 0;
+    if (partition != nullptr)
+        end = (is_withheld ? partition->head.log_start : partition->end()).value();
     Value cut = state.value;
     cut.start_offset = std::min(cut.start_offset, end);
     std::erase_if(cut.state_batches,
@@ -56,7 +61,8 @@ Result<RecordValue> cut_share_state(const RestorePlan& plan,
     for (auto& range : cut.state_batches) range.last_offset = std::min(range.last_offset, end - 1);
     // The group may come back with a lower epoch.
     if constexpr (requires { cut.state_epoch; }) cut.state_epoch = 0;
-    if (cut.state_batches != state.value.state_batches) cut.delivery_complete_count = -1;
+    if (is_withheld || cut.state_batches != state.value.state_batches)
+        cut.delivery_complete_count = -1;
     return protocol::encode_record_value(state.version, cut);
 }
 
@@ -96,10 +102,10 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
     if (is_share_state) {
         if (type == protocol::ShareSnapshotKey::kRecordType)
             return cut_share_state<protocol::ShareSnapshotKey, protocol::ShareSnapshotValue>(
-                plan, key, value);
+                plan, is_withheld, key, value);
         if (type == protocol::ShareUpdateKey::kRecordType)
-            return cut_share_state<protocol::ShareUpdateKey, protocol::ShareUpdateValue>(plan, key,
-                                                                                         value);
+            return cut_share_state<protocol::ShareUpdateKey, protocol::ShareUpdateValue>(
+                plan, is_withheld, key, value);
         return value;
     }
     if (type == protocol::ShareGroupStatePartitionMetadataKey::kRecordType)
@@ -113,10 +119,9 @@ Result<RecordValue> cut_value(const RestorePlan& plan,
     return value;
 }
 
-template <class Key>
-Result<std::tuple<std::string, std::string, int32_t>> commit_key(const Buffer& bytes) {
-    TRY(Key key, protocol::decode_record_key<Key>(bytes));
-    return std::tuple(std::move(key.group), std::move(key.topic), key.partition);
+std::optional<WallTime> hold_bound(const RestorePlan& plan, const RestoredPartition& partition) {
+    if (!plan.is_confirmed(partition)) return std::nullopt;
+    return WallTime{plan.point.time.value() - remote::kMaxOffsetHoldMs};
 }
 
 }  // namespace
@@ -138,8 +143,14 @@ Status note_share_states(RestorePlan& plan, const Buffer& batches) {
     return {};
 }
 
-PositionRewriter::PositionRewriter(const RestorePlan& plan, std::string_view topic, Codecs& codecs)
-    : plan_(plan), is_share_state_(topic == broker::kShareStateTopic), codecs_(codecs) {}
+PositionRewriter::PositionRewriter(const RestorePlan& plan,
+                                   const RestoredPartition& partition,
+                                   Codecs& codecs)
+    : plan_(plan),
+      is_share_state_(partition.name.topic == broker::kShareStateTopic),
+      codecs_(codecs),
+      is_held_back_(partition.is_held_back()),
+      held_(hold_bound(plan, partition)) {}
 
 Result<Buffer> PositionRewriter::rewrite_all(const Buffer& batches,
                                              std::optional<Offset> later_from) {
@@ -154,7 +165,8 @@ Result<Buffer> PositionRewriter::rewrite_all(const Buffer& batches,
 }
 
 Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_later) {
-    const bool is_withheld = is_later && batch.is_transactional();
+    using Verdict = HeldPositions::Verdict;
+    const HeldPositions::Place place{is_later, batch.is_transactional(), batch.max_timestamp()};
     TRY(const auto plain, codecs_.records_of(batch, kMaxStoredBatchBytes));
     BatchBuilder builder(
         codecs_, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});
@@ -163,22 +175,18 @@ Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_later) 
         if (!record.key) continue;
         const Buffer key = Buffer::copy_of(*record.key);
         TRY(const int16_t type, protocol::record_type(key));
-        if (!is_share_state_ && !survives_without_members(type)) continue;
-        const bool is_legacy = type == protocol::LegacyOffsetCommitKey::kRecordType;
-        if (!is_share_state_ && (is_legacy || type == protocol::OffsetCommitKey::kRecordType)) {
-            TRY(CommitKey name, is_legacy ? commit_key<protocol::LegacyOffsetCommitKey>(key)
-                                          : commit_key<protocol::OffsetCommitKey>(key));
-            if (is_withheld && committed_.contains(name)) continue;
-            if (record.value) {
-                committed_.insert(std::move(name));
-            } else {
-                committed_.erase(name);
-            }
-        }
         RecordValue value;
-        if (record.value) {
-            TRY(value, cut_value(plan_, is_share_state_, is_withheld, type, key,
-                                 Buffer::copy_of(*record.value)));
+        if (record.value) value = Buffer::copy_of(*record.value);
+        Verdict verdict = Verdict::take;
+        if (is_held_back_) {
+            TRY(verdict, is_share_state_ ? held_.on_share_record(place, key, value)
+                                         : held_.on_group_record(place, key, value));
+        }
+        if (verdict == Verdict::drop || (!is_share_state_ && !survives_without_members(type)))
+            continue;
+        if (value) {
+            TRY(value, cut_value(plan_, is_share_state_, verdict == Verdict::take_at_log_start,
+                                 type, key, *value));
         }
         builder.append(record.timestamp, record.key,
                        value ? OptionalBytes(value->span()) : std::nullopt);

@@ -9,7 +9,6 @@
 
 #include "app/restore/batch_lookup.h"
 #include "base/settings/topic.h"
-#include "base/uuid.h"
 #include "features/tiering/state/decisions.h"
 #include "metadata/trash.h"
 #include "ottla/fan_out.h"
@@ -40,7 +39,9 @@ std::vector<LaterSegment> find_unlisted(const StoreIndex& index, const RestorePl
     const RestoredPartition blank{};
     for (const auto& [id, folder] : index.segments) {
         const metadata::TopicPtr topic = plan.image.topic(id.first);
-        if (!topic && plan.known_topics.contains(id.first)) continue;
+        const bool is_selected =
+            plan.selection.empty() || plan.selection.contains(folder.begin()->second.topic);
+        if (!topic && (!is_selected || plan.known_topics.contains(id.first))) continue;
         const RestoredPartition* const known = plan.find(topic, id.second.value());
         const RestoredPartition& partition = known != nullptr ? *known : blank;
         std::set<Uuid> listed;
@@ -112,27 +113,7 @@ Task<Result<bool>> contradicts_plan(remote::BackupStore& store,
 
 /// Adds a partition, or its topic, that the point does not have. Nothing of it expires, since its settings are unknown.
 Status add_partition(RestorePlan& plan, const remote::RemotePartition& name) {
-    metadata::MetadataDelta delta(plan.image);
-    const metadata::TopicPtr known = plan.image.topic(name.topic_id);
-    std::string topic = known ? known->name : name.topic;
-    constexpr size_t kMaxStemLength = 200;
-    if (!known && plan.image.topic(topic))
-        topic = fmt::format("{}-{}", topic.substr(0, kMaxStemLength), to_string(name.topic_id));
-    if (!known) TRY_STATUS(delta.replay(protocol::TopicRecord{topic, name.topic_id}));
-    for (auto index = static_cast<int32_t>(known ? known->partitions.size() : 0);
-         index <= name.index.value(); ++index) {
-        protocol::PartitionRecord record;
-        record.topic_id = name.topic_id;
-        record.partition_id = index;
-        record.leader_epoch = record.partition_epoch = 0;
-        for (const BrokerId broker :
-             plan.image.partition(remote::kMetadataTopic, PartitionIndex{0})->replicas)
-            record.replicas.push_back(broker.value());
-        TRY_STATUS(delta.replay(record));
-        plan.partitions.emplace_back().name = {topic, name.topic_id, PartitionIndex{index}};
-    }
-    plan.image = delta.after();
-    std::ranges::sort(plan.partitions, {}, &RestoredPartition::name);
+    TRY(const std::string topic, add_partitions(plan, name));
     if (is_tiered_topic(plan, topic)) return {};
     return plan.configure(metadata::ResourceType::topic, topic,
                           {{"cleanup.policy", "delete"},
@@ -197,7 +178,7 @@ private:
     /// The other history may upload before the loss is noticed. It begins with offsets that the log has.
     bool is_after_loss(const RestoredPartition& partition, const remote::RemoteSegment& segment) {
         constexpr int64_t kMaxUnnoticedMs = 120'000;
-        if (!loss_at_) return false;
+        if (!loss_at_ || partition.continued_at >= *loss_at_) return false;
         WallTime& since = other_since_.emplace(partition.id(), *loss_at_).first->second;
         if (!partition.segments.empty() && segment.start < partition.head.end &&
             segment.event_time > partition.segments.back().event_time &&
@@ -227,7 +208,8 @@ private:
                                                        std::min(head.end, segment.end))) {
             why = "are of a conflicting history";
         } else if (segment.start > head.end &&
-                   (attach_ != Attach::all || !partition.segments.empty())) {
+                   (attach_ != Attach::all || !partition.segments.empty() ||
+                    !partition.records.empty())) {
             why = "lie behind a gap";
         }
         if (!why.empty()) return was_given_up ? Status() : abandon(later, why);

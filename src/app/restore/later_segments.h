@@ -6,23 +6,15 @@
 // the segment that it names as its previous one, has that log's last batch.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
-#include "app/restore/point_reader.h"
+#include "app/restore/later_records.h"
 
 namespace ottla::app::restore {
 
-enum class Attach : uint8_t {
-    none,
-    /// Those that follow a partition's end without a gap.
-    continuing,
-    /// Also those of a partition or topic that the point has no segments of, and those given up earlier.
-    all,
-};
-
 /// What it does not attach, it describes in `plan.abandoned`. `loss_at`: when the cluster first noticed
-/// that it had gone back, after the point. What was uploaded since is left out, even where it would fit.
+/// that it had gone back, after the point. What was uploaded since is left out, even where it would fit,
+/// unless a later point shows that the partition has kept its history.
 Task<Status> attach_later_segments(remote::BackupStore& store,
                                    const StoreIndex& index,
                                    RestorePlan& plan,

@@ -5,7 +5,9 @@
 #include <iterator>
 #include <utility>
 
+#include "base/coordinator_topics.h"
 #include "base/printable.h"
+#include "metadata/extensions.h"
 #include "ottla/fan_out.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
@@ -73,6 +75,12 @@ remote::SegmentKeys PointReader::keys_of(const remote::RemotePartition& partitio
 }
 
 Task<Result<ReadPoint>> PointReader::read(ListedPoint listed) {
+    CO_TRY(ReadPoint found, co_await read_outline(std::move(listed)));
+    if (found.plan) CO_TRY_STATUS(co_await read_partitions(found));
+    co_return found;
+}
+
+Task<Result<ReadPoint>> PointReader::read_outline(ListedPoint listed) {
     ReadPoint found;
     const Status outcome = co_await read_into(found, std::move(listed));
     CO_TRY_STATUS(note_if_damage(found.damage, outcome));
@@ -81,19 +89,26 @@ Task<Result<ReadPoint>> PointReader::read(ListedPoint listed) {
 
 Task<Result<ReadPoint>> PointReader::read_and_verify(ListedPoint listed) {
     constexpr size_t kParallelPacks = 8;
+    constexpr uint64_t kMaxSkippedBytes = 256U << 10U;
     CO_TRY(ReadPoint found, co_await read(std::move(listed)));
     if (!found.damage.empty()) co_return found;
-    std::map<std::string, std::vector<remote::Extent>> packs;
+    std::set<remote::Extent> unread;
     for (const RestoredPartition& partition : found.plan->partitions) {
         for (const remote::Extent& extent : extents_with_batches(partition)) {
-            if (!copy_damage_.contains({extent.key, extent.position}))
-                packs[extent.key].push_back(extent);
+            if (!copy_damage_.contains({extent.key, extent.position})) unread.insert(extent);
         }
     }
-    auto verify_next = [this, next = packs.begin()](size_t) mutable {
-        return verify_pack(std::move((next++)->second));
-    };
-    CO_TRY_STATUS(co_await fan_out(store_.runtime(), packs.size(), kParallelPacks, verify_next));
+    // One request has the extents that are close to each other in a pack.
+    std::vector<std::vector<remote::Extent>> ranges;
+    for (const remote::Extent& extent : unread) {
+        const remote::Extent* const last = ranges.empty() ? nullptr : &ranges.back().back();
+        if (last == nullptr || last->key != extent.key ||
+            uint64_t{last->position} + last->size + kMaxSkippedBytes < extent.position)
+            ranges.emplace_back();
+        ranges.back().push_back(extent);
+    }
+    auto verify = [&](size_t i) { return verify_pack(std::move(ranges[i])); };
+    CO_TRY_STATUS(co_await fan_out(store_.runtime(), ranges.size(), kParallelPacks, verify));
     for (const RestoredPartition& partition : found.plan->partitions) {
         for (const remote::Extent& extent : extents_with_batches(partition)) {
             const std::string& damage = copy_damage_[{extent.key, extent.position}];
@@ -105,7 +120,6 @@ Task<Result<ReadPoint>> PointReader::read_and_verify(ListedPoint listed) {
 }
 
 Task<Status> PointReader::verify_pack(std::vector<remote::Extent> extents) {
-    std::ranges::sort(extents, {}, &remote::Extent::position);
     const size_t first = extents.front().position;
     const ObjectRange range{
         first, std::max<size_t>(extents.back().position - first + extents.back().size, 1)};
@@ -131,7 +145,7 @@ Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
                     : other == listed.name)
             name = other;
     }
-    remote::RestorePoint point;
+    remote::RestorePoint& point = found.point;
     if (name) {
         CO_TRY(point, co_await store_.read_point(*name, index_.points.points.at(*name)));
     }
@@ -141,12 +155,25 @@ Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
         point.metadata.size = static_cast<uint32_t>(index_.backup.at(listed.key));
     }
     found.partitions = point.partitions;
-    found.metadata_key = point.metadata.key;
-    found.changes = point.changes;
-    RestorePlan plan;
+    if (last_metadata_.metadata_key.empty() || last_metadata_.metadata_key != point.metadata.key) {
+        CO_TRY(last_metadata_, co_await read_metadata(point.metadata));
+    }
+    RestorePlan& plan = found.plan.emplace(last_metadata_);
+    for (const auto& [id, start] : point.kept_starts) plan.known_topics.insert(id.first);
     plan.point_key = listed.key;
-    CO_TRY_STATUS(co_await read_metadata(plan, point));
-    auto read_one = [&](size_t i) { return read_partition(plan.partitions[i], point); };
+    plan.point = point.name;
+    plan.time = point.name.time;
+    plan.retention = remote::longest_retention(point.retention);
+    co_return Status();
+}
+
+Task<Status> PointReader::read_partitions(ReadPoint& found) {
+    RestorePlan& plan = *found.plan;
+    for (const auto& [name, topic] : plan.image.topics) {
+        for (const auto& [index, ignored] : topic->partitions)
+            plan.partitions.emplace_back().name = {name, topic->id, index};
+    }
+    auto read_one = [&](size_t i) { return read_partition(plan.partitions[i], found.point); };
     CO_TRY_STATUS(
         co_await fan_out(store_.runtime(), plan.partitions.size(), kParallelReads, read_one));
     found.partitions.clear();
@@ -155,36 +182,39 @@ Task<Status> PointReader::read_into(ReadPoint& found, ListedPoint listed) {
         if (found.damage.empty() && !partition.damage.empty())
             found.damage = partition.label() + ": " + partition.damage;
     }
-    found.plan = std::move(plan);
     co_return Status();
 }
 
-Task<Status> PointReader::read_metadata(RestorePlan& plan, const remote::RestorePoint& point) {
-    const ObjectInfo object{point.metadata.key, point.metadata.size, {}};
+bool PointReader::is_selected(const metadata::MetadataImage& image,
+                              const std::string& topic) const {
+    return selection_.empty() || selection_.contains(topic) || topic == remote::kMetadataTopic ||
+           (has_state_ && (find_coordinator_topic(topic) != nullptr ||
+                           metadata::is_registry_topic(image, topic)));
+}
+
+Task<Result<RestorePlan>> PointReader::read_metadata(remote::Extent stored) {
+    const ObjectInfo object{stored.key, stored.size, {}};
     CO_TRY(const remote::ClusterHead head, co_await store_.read_cluster_head(object));
+    RestorePlan plan;
     metadata::MetadataDelta delta(plan.image);
     CO_TRY_STATUS(remote::replay_saved_metadata(head.records, delta));
     plan.known_topics.insert(head.topics.begin(), head.topics.end());
-    for (const auto& [id, start] : point.kept_starts) plan.known_topics.insert(id.first);
-    for (const auto& [id, time] : purged_) {
-        plan.known_topics.insert(id);
-        if (delta.after().topic(id)) CO_TRY_STATUS(delta.replay(protocol::RemoveTopicRecord{id}));
+    for (const auto& [id, time] : purged_) plan.known_topics.insert(id);
+    const metadata::MetadataImage all = delta.after();
+    for (const auto& [name, topic] : all.topics) {
+        if (purged_.contains(topic->id) || !is_selected(all, name))
+            CO_TRY_STATUS(delta.replay(protocol::RemoveTopicRecord{topic->id}));
     }
     plan.image = delta.after();
+    plan.metadata_key = stored.key;
+    plan.selection = selection_;
     plan.cluster_id = head.cluster_id;
-    plan.point = point.name;
-    plan.time = point.name.time;
     plan.sealed_secrets = head.secrets;
     plan.lost_secrets = head.secret_count;
-    plan.retention = remote::longest_retention(point.retention);
     const metadata::TopicPtr events = plan.image.topic(remote::kMetadataTopic);
     if (!events || events->partitions.size() == 0)
         co_return fail(ErrorCode::corrupt, "the backup lacks __remote_log_metadata");
-    for (const auto& [name, topic] : plan.image.topics) {
-        for (const auto& [index, ignored] : topic->partitions)
-            plan.partitions.emplace_back().name = {name, topic->id, index};
-    }
-    co_return Status();
+    co_return plan;
 }
 
 Task<Status> PointReader::read_partition(RestoredPartition& partition,

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,9 +29,8 @@ struct ListedPoint {
 
 struct ReadPoint {
     remote::PartitionBackups partitions;
-    /// The key of its metadata, and what that has changed. Empty if the point itself cannot be read.
-    std::string metadata_key;
-    std::vector<std::string> changes;
+    /// Empty if it cannot be read.
+    remote::RestorePoint point;
     /// Nothing without its metadata. The secrets are still sealed.
     std::optional<RestorePlan> plan;
     /// The first thing that is missing or corrupt; empty if it is whole.
@@ -45,12 +45,23 @@ public:
     Task<Status> open();
     /// Later reads are those of a restore with this `--at`.
     void set_time(std::optional<WallTime> at) { at_ = at; }
+    [[nodiscard]] bool has_time() const { return at_.has_value(); }
+    /// Later reads leave out all other topics, unless `topics` is empty. `with_state`: but not those of groups and schemas.
+    void select(std::set<std::string> topics, bool with_state) {
+        selection_ = std::move(topics);
+        has_state_ = with_state;
+    }
+    [[nodiscard]] Runtime& runtime() const { return store_.runtime(); }
     /// The oldest first.
     [[nodiscard]] const std::vector<ListedPoint>& points() const { return points_; }
     [[nodiscard]] const StoreIndex& index() const { return index_; }
     Task<Result<ReadPoint>> read(ListedPoint listed);
+    /// Only the point and its metadata, so the plan has no partitions.
+    Task<Result<ReadPoint>> read_outline(ListedPoint listed);
     /// Also downloads the copies and the tails, each extent once, to compare their checksums.
     Task<Result<ReadPoint>> read_and_verify(ListedPoint listed);
+    /// Finds the `records` of its head's tail.
+    Task<Status> read_tail(RestoredPartition& partition);
     /// Empty unless the point is held.
     Task<Result<std::string>> why_held(remote::BackupName name);
     /// Below the store's own prefix if the segment is there.
@@ -59,12 +70,14 @@ public:
 
 private:
     Task<Status> read_into(ReadPoint& found, ListedPoint listed);
-    Task<Status> read_metadata(RestorePlan& plan, const remote::RestorePoint& point);
+    Task<Status> read_partitions(ReadPoint& found);
+    Task<Result<RestorePlan>> read_metadata(remote::Extent stored);
+    [[nodiscard]] bool is_selected(const metadata::MetadataImage& image,
+                                   const std::string& topic) const;
     Task<Status> read_partition(RestoredPartition& partition, const remote::RestorePoint& point);
     Task<Status> read_current_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_head(RestoredPartition& partition, uint32_t generation);
     Task<Status> read_segments(RestoredPartition& partition, remote::Extent extent);
-    Task<Status> read_tail(RestoredPartition& partition);
     Task<Status> verify_pack(std::vector<remote::Extent> extents);
 
     remote::BackupStore& store_;
@@ -72,7 +85,10 @@ private:
     StoreIndex index_;
     std::vector<ListedPoint> points_;
     std::map<Uuid, WallTime> purged_;
+    std::set<std::string> selection_;
+    bool has_state_ = true;
     // Most points share these.
+    RestorePlan last_metadata_;
     std::map<remote::Extent, Buffer> lists_;
     remote::PartLists part_lists_;
     /// By key and position; empty if the extent is intact.

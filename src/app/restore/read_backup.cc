@@ -11,6 +11,7 @@
 
 #include "app/restore/group_positions.h"
 #include "app/restore/later_segments.h"
+#include "app/restore/newest_rights.h"
 #include "base/iso_time.h"
 #include "base/printable.h"
 #include "base/settings/object_store.h"
@@ -21,7 +22,6 @@
 #include "remote/backup/metadata_changes.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
-#include "security/sealed_box.h"
 #include "storage/segment/producer_state.h"
 
 namespace ottla::app::restore {
@@ -60,7 +60,10 @@ bool has_all_partitions(const RestorePlan& plan, const remote::PartitionBackups&
         const RestoredPartition* const partition =
             plan.find(plan.image.topic(id.first), id.second.value());
         const bool is_empty = backup->extents.empty() && backup->records_end() == backup->end;
-        return is_empty || (partition != nullptr && partition->end() > backup->log_start);
+        const bool is_left_out =
+            !plan.image.topic(id.first) && plan.known_topics.contains(id.first);
+        return is_empty || is_left_out ||
+               (partition != nullptr && partition->end() > backup->log_start);
     });
 }
 
@@ -101,7 +104,7 @@ void note_unsaved_partitions(RestorePlan& plan) {
     const Settings settings = old_settings(plan);
     for (RestoredPartition& partition : plan.partitions) {
         const std::string& topic = partition.name.topic;
-        if (partition.stored || !partition.segments.empty()) continue;
+        if (partition.stored || partition.is_added || partition.end() > Offset{0}) continue;
         if (remote::coverage_of(plan.image, settings, topic).is_copied())
             partition.add_damage("its leader had not backed it up");
     }
@@ -110,24 +113,32 @@ void note_unsaved_partitions(RestorePlan& plan) {
 class BackupReader {
 public:
     BackupReader(RestoreContext& context, PointChoice choice)
-        : context_(context), store_(context.store()), choice_(choice), points_(store_, choice.at) {}
+        : context_(context),
+          store_(context.store()),
+          choice_(std::move(choice)),
+          points_(store_, choice_.at) {}
 
-    Task<Result<RestorePlan>> read(std::string password) {
+    Task<Result<RestorePlan>> read(const Settings& settings) {
+        points_.select(choice_.topics, true);
         CO_TRY_STATUS(co_await points_.open());
         if (!choice_.at) CO_TRY_STATUS(co_await check_histories());
         CO_TRY(RestorePlan plan, co_await choose());
+        CO_TRY_STATUS(check_selection(plan));
         context_.begin_phase("reading the backup", plan.partitions.size());
-        auto complete_one = [&](size_t i) { return complete(plan.partitions[i]); };
+        auto complete_one = [&](size_t i) { return complete(plan, plan.partitions[i]); };
         CO_TRY_STATUS(co_await fan_out(store_.runtime(), plan.partitions.size(), kParallelReads,
                                        complete_one));
-        CO_TRY_STATUS(check_abandoned(plan));
-        CO_TRY_STATUS(unseal_secrets(plan, password));
+        CO_TRY_STATUS(co_await take_newest_rights(
+            context_, points_, plan, settings.find(setting::kOttlaBackupKey).value_or(""),
+            choice_.has_point_rights));
         CO_TRY_STATUS(keep_retention(plan));
         CO_TRY_STATUS(keep_continuous_backup(plan));
         note_unsaved_partitions(plan);
+        plan.findings = later_.judge(plan, attaches(), settings);
         warn_of_later_partitions(plan);
         CO_TRY_STATUS(co_await read_share_states(plan));
-        CO_TRY_STATUS(co_await note_store(plan));
+        CO_TRY_STATUS(co_await judge_groups(plan));
+        CO_TRY_STATUS(note_store(plan));
         co_return plan;
     }
 
@@ -146,17 +157,44 @@ private:
         co_return Status();
     }
 
+    [[nodiscard]] Status check_selection(const RestorePlan& plan) const {
+        for (const std::string& topic : choice_.topics) {
+            if (plan.image.topic(topic)) continue;
+            return fail(
+                ErrorCode::not_found,
+                fmt::format("the restore point of {} has no topic {}. `--list --topic` shows "
+                            "the points that have it, and `--at` chooses one",
+                            format_date_time(plan.point.time), in_quotes(topic)));
+        }
+        return {};
+    }
+
+    [[nodiscard]] Attach attaches() const {
+        if (choice_.reattaches) return Attach::all;
+        return choice_.at ? Attach::none : Attach::continuing;
+    }
+
     Task<Status> attach(RestorePlan& plan) {
         for (RestoredPartition& partition : plan.partitions) keep_last_contiguous_range(partition);
-        const Attach usual = choice_.at ? Attach::none : Attach::continuing;
-        const Attach which = choice_.reattaches ? Attach::all : usual;
+        later_ = {};
+        last_image_.reset();
+        for (const ListedPoint& listed : std::views::reverse(points_.points())) {
+            if (listed.key == plan.point_key) break;
+            CO_TRY(const ReadPoint later, co_await points_.read_outline(listed));
+            later_.add(later, points_.index());
+            if (later.plan && !last_image_) last_image_ = later.plan->image;
+        }
+        const Attach which = attaches();
         if (which == Attach::none && choice_.is_rehearsal) co_return Status();
+        CO_TRY_STATUS(later_.prepare(plan, which));
         CO_TRY(const auto loss_at, co_await first_loss_after(plan.point));
         if (choice_.at && choice_.reattaches && metadata::has_schema_registry(plan.image))
             context_.warn(
                 "schemas that were registered after the restore point do not come back, although "
                 "reattached records may use them");
-        co_return co_await attach_later_segments(store_, points_.index(), plan, which, loss_at);
+        CO_TRY_STATUS(
+            co_await attach_later_segments(store_, points_.index(), plan, which, loss_at));
+        co_return co_await later_.attach(points_, plan, which);
     }
 
     Task<Result<std::optional<WallTime>>> first_loss_after(remote::BackupName point) {
@@ -192,7 +230,7 @@ private:
             CO_TRY(ReadPoint point, co_await points_.read(listed));
             if (wanted_.empty()) wanted_ = point.partitions;
             if (damage.empty()) damage = point.damage;
-            tried_.emplace_back(point.metadata_key, point.changes);
+            tried_.emplace_back(point.point.metadata.key, point.point.changes);
             if (!damaged && !damage.empty()) {
                 damaged = point.plan;
                 before_damaged = tried_.size() - 1;
@@ -232,6 +270,7 @@ private:
             if (!known.insert(key).second) continue;
             for (const std::string& change :
                  key.empty() ? std::vector<std::string>{remote::kUnknownChanges} : changes) {
+                if (remote::is_change_of_rights(change)) continue;
                 context_.warn("the older metadata lacks " + printable(change, kMaxLength));
                 plan.retention.emplace(setting::kOttlaRemoteRetentionPaused.name, "true");
             }
@@ -248,7 +287,7 @@ private:
                         std::ranges::count_if(plan.partitions, kIsLater), first->label()));
     }
 
-    Task<Status> complete(RestoredPartition& partition) {
+    Task<Status> complete(const RestorePlan& plan, RestoredPartition& partition) {
         while (!partition.segments.empty()) {
             const Status loaded = co_await read_producers(partition);
             if (loaded) break;
@@ -263,6 +302,8 @@ private:
                 note_lost_offsets(partition, partition.head.end, partition.stored->end);
             note_lost_offsets(partition, partition.end(), wanted->second->records_end());
         }
+        if (plan.abandoned.contains(partition.name))
+            partition.add_damage(plan.abandoned.at(partition.name));
         context_.advance(1);
         co_return Status();
     }
@@ -300,81 +341,76 @@ private:
         co_return Status();
     }
 
-    Status check_abandoned(RestorePlan& plan) {
-        for (const auto& [name, what] : plan.abandoned) {
-            const std::string text = fmt::format("{}-{}: {}", name.topic, name.index.value(), what);
-            if (!context_.accepts_loss() && !choice_.is_rehearsal)
-                return fail(
-                    ErrorCode::policy_violation,
-                    fmt::format(
-                        "it would abandon segments of {} partition(s), first of {}. Add "
-                        "{}--accept-loss to give them up",
-                        plan.abandoned.size(), text,
-                        choice_.reattaches ? "" : "--reattach to keep those that fit, or "));
-            context_.warn(text + ", and are not restored");
-        }
-        for (RestoredPartition& partition : plan.partitions) {
-            if (plan.abandoned.contains(partition.name))
-                partition.add_damage(plan.abandoned.at(partition.name));
-        }
-        return {};
-    }
-
-    Status unseal_secrets(RestorePlan& plan, const std::string& password) {
-        if (plan.sealed_secrets.empty()) return {};
-        const auto secrets = security::unseal(password, plan.sealed_secrets.text());
-        if (!secrets)
-            return context_.tolerate(
-                "the SCRAM credentials and delegation tokens",
-                {ErrorCode::corrupt, password.empty()
-                                         ? "ottla.backup.key is not set"
-                                         : "ottla.backup.key is not the key that encrypted them"});
-        metadata::MetadataDelta delta(plan.image);
-        TRY_STATUS(remote::replay_saved_metadata(Buffer::copy_of(*secrets), delta));
-        plan.image = delta.after();
-        plan.lost_secrets = 0;
-        return {};
-    }
-
-    Task<Status> read_share_states(RestorePlan& plan) {
-        for (const RestoredPartition& partition : plan.partitions) {
-            if (partition.name.topic != broker::kShareStateTopic) continue;
-            for (const remote::Extent& extent : partition.head.extents) {
+    /// `take` gets the batches of each intact extent, and the end of the safe part if the extent is behind it.
+    template <class Take>
+    Task<Status> read_positions(const RestoredPartition& partition, Take take) {
+        for (const auto* extents : {&partition.head.extents, &partition.records}) {
+            std::optional<Offset> later_from;
+            if (extents == &partition.records) later_from = partition.head.end;
+            for (const remote::Extent& extent : *extents) {
                 const Result<Buffer> batches = co_await store_.read_extent(extent);
-                CO_TRY_STATUS(batches ? note_share_states(plan, *batches)
+                CO_TRY_STATUS(batches ? take(*batches, later_from)
                                       : context_.tolerate(partition.label(), batches.error()));
             }
         }
         co_return Status();
     }
 
-    /// The cluster that the store is taken from may be a later one than that of the point.
-    Task<Status> note_store(RestorePlan& plan) {
-        plan.last_image = plan.image;
-        if (choice_.is_rehearsal) {
-            // Its records are to be read, however old they are by now.
-            CO_TRY_STATUS(
-                plan.configure(metadata::ResourceType::broker, "",
-                               {{std::string(setting::kOttlaRemoteRetentionPaused.name), "true"}}));
-            co_return plan.configure(metadata::ResourceType::topic,
-                                     std::string(metadata::kBackupResource),
-                                     {{std::string(remote::kRehearsalKey), "true"}});
-        }
-        plan.last_point = points_.points().back().name;
-        for (const ListedPoint& listed : std::views::reverse(points_.points())) {
-            if (listed.key == plan.point_key) break;
-            CO_TRY(const ReadPoint later, co_await points_.read(listed));
-            if (!later.plan) continue;
-            plan.last_image = later.plan->image;
-            break;
+    Task<Status> read_share_states(RestorePlan& plan) {
+        const auto note = [&plan](const Buffer& batches, std::optional<Offset> /*later_from*/) {
+            return note_share_states(plan, batches);
+        };
+        for (const RestoredPartition& partition : plan.partitions) {
+            if (partition.name.topic == broker::kShareStateTopic)
+                CO_TRY_STATUS(co_await read_positions(partition, note));
         }
         co_return Status();
+    }
+
+    Task<Status> judge_groups_of(RestorePlan& plan, const RestoredPartition& partition) {
+        if (!partition.is_held_back()) co_return Status();
+        Codecs codecs;
+        PositionRewriter positions(plan, partition, codecs);
+        const auto note = [&](const Buffer& batches, std::optional<Offset> later_from) -> Status {
+            TRY_STATUS(positions.rewrite_all(batches, later_from));
+            return {};
+        };
+        CO_TRY_STATUS(co_await read_positions(partition, note));
+        for (const auto& [name, group] : positions.groups())
+            remote::judge_group(name, group, plan.point.time, plan.findings);
+        co_return Status();
+    }
+
+    Task<Status> judge_groups(RestorePlan& plan) {
+        constexpr size_t kParallelPartitions = 8;
+        auto judge = [&](size_t i) { return judge_groups_of(plan, plan.partitions[i]); };
+        co_return co_await fan_out(store_.runtime(), plan.partitions.size(), kParallelPartitions,
+                                   judge);
+    }
+
+    /// The cluster that the store is taken from may be a later one than that of the point.
+    Status note_store(RestorePlan& plan) {
+        if (!choice_.is_rehearsal) {
+            plan.last_point = points_.points().back().name;
+            plan.last_image = last_image_.value_or(plan.image);
+            return {};
+        }
+        plan.last_image = plan.image;
+        // Its records are to be read, however old they are by now.
+        TRY_STATUS(
+            plan.configure(metadata::ResourceType::broker, "",
+                           {{std::string(setting::kOttlaRemoteRetentionPaused.name), "true"}}));
+        return plan.configure(metadata::ResourceType::topic, std::string(metadata::kBackupResource),
+                              {{std::string(remote::kRehearsalKey), "true"}});
     }
 
     RestoreContext& context_;
     remote::BackupStore& store_;
     const PointChoice choice_;
     PointReader points_;
+    /// Of the points after the chosen one, and the newest metadata among them.
+    LaterRecords later_;
+    std::optional<metadata::MetadataImage> last_image_;
     /// Of the point that would be used if it were whole.
     remote::PartitionBackups wanted_;
     /// The metadata key and the changes of each point that was read, the newest first.
@@ -385,9 +421,9 @@ private:
 
 Task<Result<RestorePlan>> read_backup(RestoreContext& context,
                                       PointChoice choice,
-                                      std::string password) {
-    BackupReader reader(context, choice);
-    co_return co_await reader.read(std::move(password));
+                                      const Settings& settings) {
+    BackupReader reader(context, std::move(choice));
+    co_return co_await reader.read(settings);
 }
 
 }  // namespace ottla::app::restore

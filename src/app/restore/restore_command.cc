@@ -18,7 +18,7 @@
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/object_stores.h"
 #include "app/inspect/report.h"
-#include "app/restore/point_reader.h"
+#include "app/restore/list_points.h"
 #include "app/restore/restore_node.h"
 #include "app/restore/restore_report.h"
 #include "app/restore/store_takeover.h"
@@ -40,6 +40,7 @@ struct RestoreRequest {
     OutputFormat format = OutputFormat::table;
     bool accepts_loss = false;
     bool lists = false;
+    bool verifies = false;
     bool reclaims = false;
     std::optional<WallTime> release;
 };
@@ -50,31 +51,6 @@ public:
         notice(fmt::format("{}{}", level == LogLevel::warning ? "warning: " : "", line));
     }
 };
-
-Task<Status> list_points(remote::BackupStore& store, OutputFormat format) {
-    PointReader reader(store, std::nullopt);
-    CO_TRY_STATUS(co_await reader.open());
-    Rows rows{{"time", "generation", "topics", "offsets", "whole", "held", "damage"}, {}};
-    const auto text_cell = [](const std::string& text) {
-        return text.empty() ? Cell(std::monostate()) : Cell(text);
-    };
-    for (const ListedPoint& listed : reader.points()) {
-        const bool is_newest = &listed == &reader.points().back();
-        reader.set_time(is_newest ? std::nullopt : std::optional(listed.name.time));
-        CO_TRY(const ReadPoint point, co_await reader.read_and_verify(listed));
-        CO_TRY(const std::string why, co_await reader.why_held(listed.name));
-        int64_t offsets = 0;
-        for (const auto& [id, backup] : point.partitions)
-            offsets += backup->records_end() - backup->log_start;
-        const Cell topics =
-            point.plan ? number_cell(point.plan->image.topics.size()) : text_cell("");
-        rows.rows.push_back({time_cell(listed.name.time.value()), int64_t{listed.name.generation},
-                             topics, offsets, point.damage.empty(), text_cell(why),
-                             text_cell(point.damage)});
-    }
-    print(render(rows, format));
-    co_return Status();
-}
 
 Task<Status> release_points(remote::BackupStore& store, WallTime time) {
     CO_TRY(const remote::PointList list, co_await store.list_points());
@@ -130,17 +106,37 @@ void warn_of_expired_records(const RestorePlan& plan, const broker::NodeFacts& n
         std::ranges::count_if(plan.partitions, has_expired), first->label()));
 }
 
+/// If no broker reached the store, no point says so. The operator knows when the cluster stopped.
+void warn_of_old_point(RestoreContext& context,
+                       const RestorePlan& plan,
+                       const broker::NodeFacts& node,
+                       WallTime now) {
+    const int64_t age_ms = now.value() - plan.point.time.value();
+    const Settings settings = metadata::with_dynamic(
+        node.settings, plan.image.config(metadata::ResourceType::broker, ""));
+    if (age_ms <= remote::max_normal_lag_ms(settings)) return;
+    context.warn(
+        fmt::format("the restore point is {} old. If the cluster ran in that time, the "
+                    "backup of every topic lacks what was written since {}",
+                    remote::age_text(age_ms), format_date_time(plan.point.time)));
+}
+
 void print_outcome(const RestorePlan& plan,
                    const broker::NodeFacts& node,
-                   const RestoreRequest& request) {
+                   const RestoreRequest& request,
+                   WallTime now) {
     print(render(report_of(plan), request.format));
-    notice("the restore point is that of " + format_date_time(plan.point.time));
-    for (const std::string& line : excluded_topics(plan)) notice(line);
-    if (plan.lost_secrets > 0)
+    notice(
+        fmt::format("the restore point is that of {}, {} ago", format_date_time(plan.point.time),
+                    remote::age_text(std::max<int64_t>(now.value() - plan.point.time.value(), 0))));
+    for (const std::string& topic : plan.selection)
+        notice(fmt::format("topic {} had the replication factor {}", escaped(topic),
+                           plan.image.partition(topic, PartitionIndex{0})->replicas.size()));
+    if (plan.rights.lost_secrets > 0)
         notice(
             fmt::format("warning: {} SCRAM credential(s) and delegation token(s) are not restored, "
                         "for lack of ottla.backup.key",
-                        plan.lost_secrets));
+                        plan.rights.lost_secrets));
     std::vector<std::string> settings;
     for (const auto& [name, value] : plan.retention)
         settings.push_back(escaped(fmt::format("{}={}", name, value)));
@@ -179,16 +175,23 @@ Task<Status> serve_request(Ports ports,
                            const broker::NodeFacts& node,
                            const RestoreRequest& request) {
     remote::BackupStore store(ports.runtime, objects, kStoreAttempts);
-    if (request.lists) co_return co_await list_points(store, request.format);
     if (request.release) co_return co_await release_points(store, *request.release);
     NoticeLog log;
     RestoreContext context(store, log, request.accepts_loss);
+    if (request.lists) {
+        const ListOptions options{request.options.point.topics, request.verifies};
+        CO_TRY(const Rows rows, co_await list_points(context, node.settings, options));
+        print(render(rows, request.format));
+        co_return Status();
+    }
     if (request.reclaims)
         co_return co_await reclaim(ports, context, node, request.options.is_forced);
     CO_TRY(const auto plan, co_await restore_node(ports, context, node, request.options));
     if (plan) {
-        print_outcome(*plan, node, request);
-        warn_of_expired_records(*plan, node, ports.runtime.wall_time());
+        const WallTime now = ports.runtime.wall_time();
+        if (!request.options.point.at) warn_of_old_point(context, *plan, node, now);
+        print_outcome(*plan, node, request, now);
+        warn_of_expired_records(*plan, node, now);
     } else {
         notice(fmt::format(
             "the log directories of node {} are already formatted: nothing was restored",
@@ -234,8 +237,22 @@ Result<RestoreRequest> take_restore_request(Arguments& arguments) {
     options.point.reattaches = arguments.flag("--reattach");
     options.point.is_rehearsal = arguments.flag("--rehearse");
     request.lists = arguments.flag("--list");
-    const bool restores = brokers || options.point.at || options.point.reattaches ||
-                          options.point.is_rehearsal || options.is_dry_run || request.accepts_loss;
+    request.verifies = arguments.flag("--verify");
+    options.point.has_point_rights = arguments.flag("--point-rights");
+    TRY(const auto topics, arguments.options("--topic"));
+    for (const std::string& list : topics) {
+        const auto names = split_list(list);
+        if (names.empty()) return usage_error("--topic needs the name of a topic");
+        options.point.topics.insert(names.begin(), names.end());
+    }
+    if (!topics.empty() && !request.lists && !options.point.is_rehearsal)
+        return usage_error(
+            "--topic is for --list and --rehearse, because a restore replaces the whole cluster");
+    if (request.verifies && !request.lists)
+        return usage_error("--verify is for --list; a restore and a dry run always verify");
+    const bool restores = options.point.has_point_rights || brokers || options.point.at ||
+                          options.point.reattaches || options.point.is_rehearsal ||
+                          options.is_dry_run || request.accepts_loss;
     request.reclaims = arguments.flag("--reclaim");
     if (request.reclaims && (restores || request.lists || request.release))
         return usage_error("--reclaim takes no other option of a restore but --force");

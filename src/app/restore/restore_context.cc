@@ -20,6 +20,12 @@ Status RestoreContext::tolerate(std::string_view subject, const Error& error) {
     return {};
 }
 
+void RestoreContext::report(std::span<const remote::BackupFinding> findings) {
+    constexpr size_t kMaxNames = 100;
+    for (const remote::FindingText& line : remote::describe_findings(findings, kMaxNames))
+        log_.write(line.is_warning ? LogLevel::warning : LogLevel::info, line.text);
+}
+
 void RestoreContext::begin_phase(std::string name, size_t partitions) {
     phase_ = std::move(name);
     total_ = partitions;

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "ottla/log.h"
 #include "remote/backup/backup_store.h"
+#include "remote/backup/findings.h"
 
 namespace ottla::app::restore {
 
@@ -20,6 +22,7 @@ public:
     [[nodiscard]] bool accepts_loss() const { return accepts_loss_; }
     void inform(std::string_view text) { log_.write(LogLevel::info, text); }
     void warn(std::string_view text) { log_.write(LogLevel::warning, text); }
+    void report(std::span<const remote::BackupFinding> findings);
     /// Succeeds, with a warning, if the error is damage and the operator accepts that.
     Status tolerate(std::string_view subject, const Error& error);
 

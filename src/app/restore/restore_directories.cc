@@ -9,12 +9,14 @@
 
 #include "base/java_text.h"
 #include "config/descriptors.h"
+#include "controller/decision_batches.h"
 #include "metadata/name_case.h"
 #include "node/directories/incarnation_files.h"
 #include "node/directories/log_directories.h"
 #include "ottla/fan_out.h"
 #include "raft/metadata_folder.h"
 #include "raft/quorum_state.h"
+#include "remote/backup/saved_metadata.h"
 #include "storage/directory/case_probe.h"
 #include "storage/directory/meta_properties.h"
 #include "storage/directory/restoring_file.h"
@@ -28,6 +30,28 @@ namespace {
 using storage::kRestoringFile;
 constexpr size_t kParallelLogs = 8;
 constexpr raft::SnapshotId kRestoredSnapshot{Offset{1}, LeaderEpoch{1}};
+/// The first leader of a rehearsal with several voters has a higher epoch.
+constexpr int32_t kMaxRightsEpoch = 1'000'000;
+
+/// The store is in use, so each voter of a rehearsal may find other rights. They are therefore not in the
+/// common snapshot, but follow it like the uncommitted records of an earlier leader, whose epoch stands for
+/// their point. The voters then all take those of the leader that they elect.
+Task<Status> write_rights(FileSystem& files, std::string folder, const RestorePlan& plan) {
+    if (plan.rights.records.empty()) co_return Status();
+    std::vector<protocol::MetadataRecord> records = plan.rights.records;
+    std::ranges::move(first_user_records(plan), std::back_inserter(records));
+    const auto point = static_cast<int32_t>(plan.rights.serial % (kMaxRightsEpoch - 2));
+    const controller::DecisionOptions options{.base = kRestoredSnapshot.end,
+                                              .epoch = LeaderEpoch{2 + point},
+                                              .timestamp = plan.time,
+                                              .metadata_version = plan.image.metadata_version()};
+    CO_TRY(const std::vector<Buffer> batches, controller::encode_decision(records, options));
+    Chain segment;
+    for (const Buffer& batch : batches) segment.append(batch);
+    const std::string name = storage::offset_file_name(options.base, storage::kLogSuffix);
+    co_return co_await storage::write_file(files, storage::join_path(folder, name),
+                                           segment.flatten());
+}
 
 }  // namespace
 
@@ -178,10 +202,14 @@ Task<Status> DirectoryRestorer::write_quorum(const RestorePlan& plan) {
     // Keeps out the nodes of the old cluster, and those that were restored by another plan (raft/founding.h).
     state.founded_at = WallTime{plan.time.value() + (plan.id.bytes[2] * 256) + plan.id.bytes[3]};
     if (beginning_ != raft::Beginning::joins) {
-        state.epoch = kRestoredSnapshot.epoch;
+        const bool elects_rights =
+            beginning_ == raft::Beginning::with_others && remote::is_rehearsal(plan.image);
+        if (elects_rights) CO_TRY_STATUS(co_await write_rights(files_, folder, plan));
+        state.epoch = elects_rights ? LeaderEpoch{kMaxRightsEpoch} : kRestoredSnapshot.epoch;
         snapshot.id = kRestoredSnapshot;
         snapshot.now = snapshot.last_contained_timestamp = plan.time;
-        for (protocol::MetadataRecord& record : snapshot_records(plan)) {
+        for (protocol::MetadataRecord& record :
+             snapshot_records(plan, elects_rights ? plan.rights.point : plan.image)) {
             const int16_t version = metadata::record_version(record, plan.image.metadata_version());
             snapshot.records.push_back({std::move(record), version});
         }

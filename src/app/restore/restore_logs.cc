@@ -138,7 +138,7 @@ Task<Status> LogRestorer::verify(RestoredPartition& partition) {
 
 Task<Status> LogRestorer::write_copy(RestoredPartition& partition, LogWriter& log) {
     const remote::PartitionBackup& head = partition.head;
-    PositionRewriter positions(plan_, partition.name.topic, codecs_);
+    PositionRewriter positions(plan_, partition, codecs_);
     const auto append = [&](Buffer batches) {
         return append_copied(partition, positions, std::move(batches), log);
     };

@@ -36,7 +36,7 @@ private:
     Task<Status> download(RestoredPartition& partition,
                           std::span<const remote::Extent> extents,
                           std::function<Task<Status>(Buffer)> take);
-    /// `later_from`: only the batches from there on, of which those of transactions are withheld.
+    /// `later_from`: only the batches from there on, which may be withheld.
     Task<Status> append_copied(const RestoredPartition& partition,
                                PositionRewriter& positions,
                                Buffer batches,

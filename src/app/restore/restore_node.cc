@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <string>
@@ -13,7 +14,8 @@
 #include "app/restore/restore_directories.h"
 #include "app/restore/store_takeover.h"
 #include "base/iso_time.h"
-#include "base/settings/object_store.h"
+#include "base/printable.h"
+#include "base/settings/access.h"
 #include "base/settings/quorum.h"
 #include "base/settings/sasl.h"
 #include "config/storage_settings.h"
@@ -148,12 +150,37 @@ private:
                                         : "the first of controller.quorum.bootstrap.servers"));
     }
 
+    /// A dry run stops only for segments. A rehearsal gives nothing up.
+    [[nodiscard]] Status check_choice(const RestorePlan& plan) const {
+        using Kind = remote::BackupFinding::Kind;
+        if (context_.accepts_loss() || options_.point.is_rehearsal) return {};
+        std::vector<remote::BackupFinding> open;
+        std::ranges::copy_if(plan.findings, std::back_inserter(open),
+                             &remote::BackupFinding::needs_choice);
+        if (open.empty()) return {};
+        const bool may_reattach = !options_.point.reattaches;
+        const std::string text = fmt::format(
+            "would abandon records that the store has, first of {}-{}. Add {}--accept-loss to give "
+            "them up",
+            printable(open.front().subject), open.front().partition.value(),
+            may_reattach ? "--reattach to keep those that fit, or " : "");
+        if (!options_.is_dry_run ||
+            std::ranges::count(open, Kind::later_segments, &remote::BackupFinding::kind) > 0)
+            return fail(ErrorCode::policy_violation, "it " + text);
+        context_.warn("a restore stops here, because it " + text);
+        return {};
+    }
+
     Task<Status> make_plan(std::string cluster_id) {
-        const std::string password = node_.settings.find(setting::kOttlaBackupKey).value_or("");
-        auto plan = co_await read_backup(context_, options_.point, password);
+        auto plan = co_await read_backup(context_, options_.point, node_.settings);
         // In a store that is in use, a listing may miss what is changing.
         if (!plan && (options_.is_dry_run || options_.point.is_rehearsal))
-            plan = co_await read_backup(context_, options_.point, password);
+            plan = co_await read_backup(context_, options_.point, node_.settings);
+        if (plan) {
+            context_.report(plan->findings);
+            if (const Status chosen = check_choice(*plan); !chosen)
+                plan = std::unexpected(chosen.error());
+        }
         if (!plan) {
             const std::string location =
                 remote::read_store_config(node_.settings, {}).value()->location();
@@ -161,6 +188,11 @@ private:
                                                           plan.error().detail));
         }
         plan_ = *std::move(plan);
+        if (!plan_.image.acls.empty() && node_.settings.text(setting::kAuthorizerClassName).empty())
+            context_.warn(
+                fmt::format("the backup has {} ACL(s), but this node's configuration has no "
+                            "authorizer.class.name, so the node would let everyone in",
+                            plan_.image.acls.size()));
         if (!cluster_id.empty()) plan_.cluster_id = std::move(cluster_id);
         plan_.brokers = options_.brokers.empty() ? brokers_of(plan_.image) : options_.brokers;
         if (plan_.image.scram_credentials.size() == 0) {

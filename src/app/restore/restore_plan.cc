@@ -12,7 +12,10 @@
 
 #include "base/endian.h"
 #include "base/uuid.h"
+#include "metadata/backup.h"
 #include "metadata/effective_settings.h"
+#include "metadata/extensions.h"
+#include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
 #include "security/crypto.h"
 
@@ -92,6 +95,18 @@ Status RestorePlan::configure(metadata::ResourceType type,
 
 Uuid RestorePlan::old_id() const { return image.topic(remote::kMetadataTopic)->id; }
 
+bool RestorePlan::is_confirmed(const RestoredPartition& partition) const {
+    const auto confirms = [this](BrokerId replica) {
+        const metadata::Broker* const broker = image.broker(replica);
+        if (broker == nullptr) return true;
+        const auto version = broker->features.find(metadata::kOttlaVersion);
+        return version != broker->features.end() &&
+               version->second.max >= metadata::kConfirmedBackupLevel;
+    };
+    return std::ranges::all_of(
+        image.partition(partition.name.topic, partition.name.index)->replicas, confirms);
+}
+
 const RestoredPartition* RestorePlan::find(const metadata::TopicPtr& topic, int32_t index) const {
     if (!topic) return nullptr;
     const remote::RemotePartition name{topic->name, topic->id, PartitionIndex{index}};
@@ -130,6 +145,8 @@ void finish_plan(RestorePlan& plan) {
         if (!partition.segments.empty())
             described =
                 std::max<int64_t>(described, partition.segments.back().epochs.back().epoch.value());
+        if (partition.head.tail)
+            described = std::max<int64_t>(described, partition.head.tail->last_epoch.value());
         // An earlier restore of the same point has used epochs too.
         const metadata::TopicPtr last = plan.last_image.topic(partition.name.topic_id);
         if (const auto* const same = last ? last->partition(partition.name.index) : nullptr)
@@ -142,11 +159,19 @@ void finish_plan(RestorePlan& plan) {
                               partition.end().value());
     }
     for (const controller::FirstUser& user : plan.first_users) inputs += user.name + '\n';
+    // The nodes of a rehearsal may find different rights, and agree on them when they start.
+    inputs += fmt::format("{} {} {}", plan.rights.are_of_point,
+                          remote::is_rehearsal(plan.image) ? 0 : plan.rights.records.size(),
+                          fmt::join(plan.selection, ","));
     plan.id = hashed_id(inputs);
 }
 
-std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan) {
+std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan,
+                                                       const metadata::MetadataImage& rights) {
     metadata::MetadataImage image = plan.image;
+    image.acls = rights.acls;
+    image.scram_credentials = rights.scram_credentials;
+    image.delegation_tokens = rights.delegation_tokens;
     image.brokers = {};
     image.next_producer_id =
         std::max(image.next_producer_id, plan.last_image.next_producer_id) + kProducerIdJump;
@@ -166,6 +191,12 @@ std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan) 
             partition->directories.push_back(plan.directory_id(broker, 0));
     }
     for (const int32_t broker : plan.brokers) records.emplace_back(placeholder_for(plan, broker));
+    std::ranges::move(first_user_records(plan), std::back_inserter(records));
+    return records;
+}
+
+std::vector<protocol::MetadataRecord> first_user_records(const RestorePlan& plan) {
+    std::vector<protocol::MetadataRecord> records;
     for (const controller::FirstUser& user : plan.first_users)
         std::ranges::move(
             controller::credentials_of(user, hashed_id(to_string(plan.id) + user.name)),

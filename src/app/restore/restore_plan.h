@@ -13,6 +13,7 @@
 #include "controller/scram_credentials.h"
 #include "metadata/delta.h"
 #include "ottla/settings.h"
+#include "remote/backup/findings.h"
 #include "remote/backup/heads.h"
 
 namespace ottla::app::restore {
@@ -24,8 +25,8 @@ struct RestoredPartition {
     LeaderEpoch epoch;
     /// Null if the point has nothing of this partition.
     remote::PartitionBackupPtr stored;
-    /// The same, with the start, end and aborted transactions that it comes back with. Of `__consumer_offsets` it
-    /// may be an earlier one (offset_barrier.h), behind which the commits of transactions are withheld.
+    /// The same, with the start, end and aborted transactions that it comes back with. Of groups' positions it
+    /// may be an earlier one (offset_barrier.h), behind which commits are withheld.
     remote::PartitionBackup head;
     /// The extents with the batches of the tail, or with those later commits.
     std::vector<remote::Extent> records;
@@ -35,6 +36,16 @@ struct RestoredPartition {
     /// Its only backup is a head of version 0.3 that was written after the time of `--at`.
     bool is_later_than_requested = false;
 
+    // Of the records after the point (later_records.h).
+    /// The point does not have the partition.
+    bool is_added = false;
+    /// The tail is from several points, so only `records` has its extents.
+    bool is_joined = false;
+    /// At this time, after all losses of other partitions, its leader still had this history.
+    WallTime continued_at = kNoTimestamp;
+    /// Why they have a gap, although the store has records behind it.
+    std::string missing;
+
     [[nodiscard]] bool is_copy() const {
         return head.kind == remote::PartitionBackup::Kind::batches;
     }
@@ -42,6 +53,8 @@ struct RestoredPartition {
     [[nodiscard]] Offset end() const {
         return is_copy() && stored ? std::max(head.end, stored->end) : head.records_end();
     }
+    [[nodiscard]] WallTime as_of() const { return remote::complete_at(head); }
+    [[nodiscard]] bool is_held_back() const { return is_copy() && !records.empty(); }
     [[nodiscard]] remote::PartitionId id() const { return {name.topic_id, name.index}; }
     [[nodiscard]] std::string label() const {
         return name.topic + '-' + std::to_string(name.index.value());
@@ -49,10 +62,24 @@ struct RestoredPartition {
     void add_damage(const std::string& text) { damage += (damage.empty() ? "" : "; ") + text; }
 };
 
+/// How the rights in a plan's image differ from the point's (newest_rights.h).
+struct RestoredRights {
+    /// With the point's users, tokens and ACLs.
+    metadata::MetadataImage point;
+    std::vector<protocol::MetadataRecord> records;
+    /// Of the point that they are from, with the number of its secrets that do not come back.
+    uint64_t serial = 0;
+    uint32_t lost_secrets = 0;
+    bool are_of_point = false;
+};
+
 struct RestorePlan {
     std::string cluster_id;
     remote::BackupName point;
     std::string point_key;
+    std::string metadata_key;
+    /// The topics that a rehearsal is limited to; empty: all.
+    std::set<std::string> selection;
     metadata::MetadataImage image;  ///< of the old cluster
     WallTime time;                  ///< of the newest part
     /// The newest point in the store and its metadata, and the start of the last upload beyond the point.
@@ -69,6 +96,9 @@ struct RestorePlan {
     std::map<std::string, std::set<remote::PartitionId>> share_states;
     Buffer sealed_secrets;
     uint32_t lost_secrets = 0;
+    RestoredRights rights;
+    /// What the restore gives up.
+    std::vector<remote::BackupFinding> findings;
     /// Created if the backup brings no SCRAM credentials.
     std::vector<controller::FirstUser> first_users;
     std::vector<RestoredPartition> partitions;  ///< sorted by name
@@ -80,6 +110,8 @@ struct RestorePlan {
                      const std::string& name,
                      const metadata::ConfigValues& values);
     [[nodiscard]] Uuid old_id() const;
+    /// All its replicas ran version 0.6 or later (metadata::kConfirmedBackupLevel).
+    [[nodiscard]] bool is_confirmed(const RestoredPartition& partition) const;
     [[nodiscard]] const RestoredPartition* find(const metadata::TopicPtr& topic,
                                                 int32_t index) const;
     /// The metadata places a broker's replicas in its first data directory, so that it cannot start on empty disks.
@@ -93,7 +125,9 @@ Settings old_settings(const RestorePlan& plan);
 std::set<int32_t> brokers_of(const metadata::MetadataImage& image);
 /// Places the replicas on `plan.brokers`, and computes `plan.id`.
 void finish_plan(RestorePlan& plan);
-/// The first metadata snapshot of the new cluster.
-std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan);
+/// The first metadata snapshot of the new cluster, with the users, tokens and ACLs of `rights`.
+std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan,
+                                                       const metadata::MetadataImage& rights);
+std::vector<protocol::MetadataRecord> first_user_records(const RestorePlan& plan);
 
 }  // namespace ottla::app::restore

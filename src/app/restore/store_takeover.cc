@@ -7,6 +7,7 @@
 #include <chrono>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -90,7 +91,7 @@ Task<Status> report_last_point(remote::BackupStore& store,
     remote::BackupReport report;
     for (const auto& [id, newest] : last->partitions) {
         remote::PartitionBackup backup = *last->find_restorable(id);
-        backup.has_transactions = false;
+        backup.is_held_back = false;
         backup.writer = writer_of(next.id);
         // The other cluster's uploads do not continue the log.
         backup.history_start = std::max(now, backup.history_start);
@@ -203,13 +204,13 @@ Task<Status> StoreTakeover::check_first_voter() {
     co_return Status();
 }
 
-/// Behind the safe part of `__consumer_offsets`, the restore rewrites the commits (offset_barrier.h). The stored
+/// Behind the safe part of groups' positions, the restore rewrites the commits (held_positions.h). The stored
 /// extents do not have that result, so it gets new ones.
 Task<Status> StoreTakeover::add_later_commits(const RestoredPartition& partition,
                                               remote::PartitionBackup& backup,
                                               remote::PackWriter& packs) {
     Codecs codecs;
-    PositionRewriter positions(plan_, partition.name.topic, codecs);
+    PositionRewriter positions(plan_, partition, codecs);
     // The safe part is read only to learn which groups have an offset.
     std::vector<remote::Extent> extents = partition.head.extents;
     extents.insert(extents.end(), partition.records.begin(), partition.records.end());
@@ -235,6 +236,37 @@ Task<Status> StoreTakeover::add_later_commits(const RestoredPartition& partition
     co_return Status();
 }
 
+/// A tail has shared packs only at its end (log_tail.h), so their extents before that are stored again.
+Task<Status> StoreTakeover::list_joined_tail(const RestoredPartition& partition,
+                                             remote::LogTail& tail,
+                                             remote::PackWriter& packs) {
+    const auto is_shared = [](const remote::Extent& extent) {
+        return remote::key_suffix(extent.key) == remote::kSharedPack;
+    };
+    const auto add_object = [&](const Buffer& bytes) {
+        return packs.add_object(partition.name.topic_id, bytes, owner_.generation, plan_.time);
+    };
+    const std::vector<remote::Extent>& extents = partition.records;
+    const auto recent = std::find_if_not(extents.rbegin(), extents.rend(), is_shared).base();
+    for (remote::Extent extent : std::span(extents.begin(), recent)) {
+        if (is_shared(extent)) {
+            const Result<Buffer> batches = co_await store_.read_extent(extent);
+            if (!batches) {
+                CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
+                continue;
+            }
+            extent.key = add_object(*batches).key;
+            extent.position = 0;
+        }
+        tail.parts.push_back({std::move(extent), 0});
+        while (const std::optional<Buffer> list = remote::next_list(tail))
+            remote::replace_by_list(tail, *list, add_object(*list));
+        if (packs.is_full()) CO_TRY_STATUS(co_await packs.flush(store_));
+    }
+    tail.recent.assign(recent, extents.end());
+    co_return Status();
+}
+
 /// So the first point of the new cluster is whole before its leaders have copied anything. Every node writes the same.
 Task<Status> StoreTakeover::write_first_report() {
     using Kind = remote::PartitionBackup::Kind;
@@ -244,15 +276,17 @@ Task<Status> StoreTakeover::write_first_report() {
         remote::PartitionBackup backup = partition.head;
         if (backup.kind == Kind::none && !backup.tail && !plan_.abandoned.contains(partition.name))
             continue;
-        backup.has_transactions = false;
+        backup.is_held_back = false;
         // Segments were given up, so the leader copies what follows them again.
-        if (backup.tail && backup.end < partition.stored->end) {
+        if (backup.tail && partition.stored && backup.end < partition.stored->end) {
             backup.tail = remote::LogTail();
             remote::trim_tail(*backup.tail, backup.end);
+        } else if (partition.is_joined) {
+            CO_TRY_STATUS(co_await list_joined_tail(partition, *backup.tail, packs));
         }
         backup.history_start = WallTime{std::max(plan_.time, plan_.last_upload).value() + 1};
         if (!partition.is_copy()) backup.extents.clear();
-        if (partition.is_copy() && !partition.records.empty())
+        if (partition.is_held_back())
             CO_TRY_STATUS(co_await add_later_commits(partition, backup, packs));
         if (!partition.segments.empty()) {
             const Buffer list = remote::encode_segment_list(partition.segments);

@@ -36,6 +36,9 @@ private:
     Task<Status> check_is_down(const metadata::Broker& broker);
     Task<Status> check_first_voter();
     Task<Status> write_first_report();
+    Task<Status> list_joined_tail(const RestoredPartition& partition,
+                                  remote::LogTail& tail,
+                                  remote::PackWriter& packs);
     Task<Status> add_later_commits(const RestoredPartition& partition,
                                    remote::PartitionBackup& backup,
                                    remote::PackWriter& packs);

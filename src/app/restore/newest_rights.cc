@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/newest_rights.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <ranges>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "app/restore/rights.h"
+#include "base/iso_time.h"
+#include "base/printable.h"
+#include "remote/backup/metadata_changes.h"
+#include "remote/backup/saved_metadata.h"
+#include "security/sealed_box.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+constexpr size_t kMaxRightsLine = 1000;
+
+Status unseal_secrets(RestorePlan& plan, const std::string& password) {
+    if (plan.sealed_secrets.empty()) return {};
+    const auto secrets = security::unseal(password, plan.sealed_secrets.text());
+    if (!secrets)
+        return fail(ErrorCode::corrupt,
+                    password.empty() ? "ottla.backup.key is not set"
+                                     : "ottla.backup.key is not the key that encrypted them");
+    metadata::MetadataDelta delta(plan.image);
+    TRY_STATUS(remote::replay_saved_metadata(Buffer::copy_of(*secrets), delta));
+    plan.image = delta.after();
+    plan.lost_secrets = 0;
+    return {};
+}
+
+struct LaterRights {
+    /// Nothing if no later point has other metadata that can be read.
+    std::optional<RestorePlan> plan;
+    /// Of the points after that one.
+    bool has_lost_metadata = false;
+    std::set<std::string> lost_changes;
+};
+
+/// The newest readable metadata after the plan's, up to the point `last`.
+Task<Result<LaterRights>> read_later_rights(PointReader& points,
+                                            const RestorePlan& plan,
+                                            std::optional<remote::BackupName> last) {
+    LaterRights found;
+    for (const ListedPoint& listed : std::views::reverse(points.points())) {
+        if (listed.key == plan.point_key) break;
+        if (last && listed.name > *last) continue;
+        CO_TRY(ReadPoint later, co_await points.read_outline(listed));
+        if (later.plan) {
+            if (later.plan->metadata_key != plan.metadata_key) found.plan = std::move(later.plan);
+            break;
+        }
+        found.has_lost_metadata = true;
+        for (const std::string& change : later.point.changes) {
+            if (remote::is_change_of_rights(change)) found.lost_changes.insert(change);
+        }
+    }
+    co_return found;
+}
+
+std::optional<remote::BackupName> last_trusted_point(const PointReader& points,
+                                                     const RestorePlan& plan) {
+    for (const remote::BackupName& held : points.index().points.held) {
+        if (held == plan.point ||
+            (held > plan.point && held.generation == points.points().back().name.generation))
+            return held;
+    }
+    return std::nullopt;
+}
+
+/// These may be stale or a mistake, but may also be a revocation that the operator has to repeat.
+Task<Status> warn_of_untaken_rights(RestoreContext& context,
+                                    PointReader& points,
+                                    const RestorePlan& plan,
+                                    std::string password,
+                                    std::string_view why) {
+    CO_TRY(LaterRights newest, co_await read_later_rights(points, plan, std::nullopt));
+    if (!newest.plan) co_return Status();
+    if (!unseal_secrets(*newest.plan, password) || newest.plan->lost_secrets > 0) {
+        newest.plan->image.scram_credentials = plan.image.scram_credentials;
+        newest.plan->image.delegation_tokens = plan.image.delegation_tokens;
+    }
+    for (const std::string& text : rights_changes(plan.image, newest.plan->image).texts)
+        context.warn(fmt::format("{}, so the restore ignores that later {}", why,
+                                 printable(text, kMaxRightsLine)));
+    co_return Status();
+}
+
+}  // namespace
+
+Task<Status> take_newest_rights(RestoreContext& context,
+                                PointReader& points,
+                                RestorePlan& plan,
+                                std::string password,
+                                bool keeps_own) {
+    const auto last = keeps_own ? plan.point : last_trusted_point(points, plan);
+    CO_TRY(LaterRights later, co_await read_later_rights(points, plan, last));
+    Status unsealed = unseal_secrets(plan, password);
+    if (later.plan) unsealed = unseal_secrets(*later.plan, password);
+    if (!unsealed)
+        CO_TRY_STATUS(
+            context.tolerate("the SCRAM credentials and delegation tokens", unsealed.error()));
+    const RestorePlan& source = later.plan ? *later.plan : plan;
+    const std::string time = format_date_time(source.point.time);
+    plan.rights = {.point = plan.image,
+                   .serial = source.point.serial,
+                   .lost_secrets = source.lost_secrets,
+                   .are_of_point = keeps_own};
+    RightsChanges changes = rights_changes(plan.image, source.image);
+    if (!changes.texts.empty())
+        context.inform(fmt::format(
+            "the users, tokens and ACLs are those of {}; --point-rights takes the point's", time));
+    for (const std::string& text : changes.texts)
+        context.warn("after the point, " + printable(text, kMaxRightsLine));
+    metadata::MetadataDelta delta(plan.image);
+    for (const protocol::MetadataRecord& record : changes.records)
+        CO_TRY_STATUS(delta.replay(record));
+    plan.image = delta.after();
+    plan.rights.records = std::move(changes.records);
+    if (later.has_lost_metadata)
+        context.warn(fmt::format(
+            "the newer metadata is lost, so users, passwords, delegation tokens and ACLs are as of "
+            "{}. Repeat what was changed or revoked since",
+            time));
+    for (const std::string& change : later.lost_changes)
+        context.warn("the older metadata lacks " +
+                     printable(remote::readable_change(change, password), kMaxRightsLine));
+    if (!last) co_return Status();
+    co_return co_await warn_of_untaken_rights(
+        context, points, plan, std::move(password),
+        keeps_own ? "--point-rights was given" : "the metadata after a held point may be stale");
+}
+
+}  // namespace ottla::app::restore
