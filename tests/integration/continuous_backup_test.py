@@ -186,16 +186,16 @@ class ContinuousBackup(unittest.TestCase):
         Transaction(cluster, "app").write("output", "B").commit_offset("app", "input", 2).end(True)
         Transaction(cluster, "new").write("output", "C").commit_offset("new", "input", 2).end(True)
         consume(cluster, "input", "--group", "plain")
-        wait_for_backup(cluster, "input", "__consumer_offsets")
+        wait_for_backup(cluster, "input", "__consumer_offsets", may_hold_back=True)
         self.restore_all(cluster)
         self.assertEqual(consume(cluster, "output"), ["A"])
-        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
+        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 0, "new": 0})
         produce(cluster, "output", ["new"])
         wait_for_backup(cluster, "output")
-        self.assertEqual(self.rehearsed_offsets("--at", self.time_of_first_point()), {"app": 1, "plain": 3, "new": 0})
+        self.assertEqual(self.rehearsed_offsets("--at", self.time_of_first_point()), {"app": 1, "plain": 0, "new": 0})
         self.restore_all(cluster)
         self.assertEqual(consume(cluster, "output"), ["A", "new"])
-        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 3, "new": 0})
+        self.assertEqual(committed_offsets(cluster), {"app": 1, "plain": 0, "new": 0})
 
     def time_of_first_point(self):
         """Of the cluster that has the store now."""

@@ -28,3 +28,19 @@ def remove_shared_memory(pid):
     """libfaketime removes it only when the process exits by itself."""
     for path in pathlib.Path("/dev/shm").glob(f"*faketime_*_{pid}"):
         path.unlink()
+
+
+def with_clock(test, node):
+    """Gives the node a clock of its own from its next start on."""
+    clock = FakeClock(node.directory)
+    plain = node.command
+    node.command = lambda: clock.wrap(plain())
+    spawn = node.spawn
+
+    def spawn_and_clean_up():
+        events = spawn()
+        test.addCleanup(remove_shared_memory, node.process.pid)
+        return events
+
+    node.spawn = spawn_and_clean_up
+    return clock

@@ -80,8 +80,8 @@ def records(target, topic, layout="%p %o %d %k %v %h"):
 class Procedure:
     """A section of the manual. `values` replace words such as OLD."""
 
-    def __init__(self, title, **values):
-        section = PAGE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
+    def __init__(self, title, page=PAGE, **values):
+        section = page.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
         self.steps, self.values = re.split(r"(?m)^\d\. ", section), values
 
     def run(self, step):

@@ -74,24 +74,28 @@ def wait_until_remote(target, topic, partitions=1):
 
 
 def restore(node, *options, check=True):
-    return run(OTTLA, "restore", *node.command()[2:], "--output", "json", *options, check=check)
+    words = node.command()
+    return run(OTTLA, "restore", *words[words.index("start") + 1 :], "--output", "json", *options, check=check)
 
 
 def report_of(done):
     return {(row["topic"], row["partition"]): row for row in json.loads(done.stdout or "[]")}
 
 
-def points(node):
-    return json.loads(restore(node, "--list").stdout)
+def points(node, *options):
+    return json.loads(restore(node, "--list", *options).stdout)
 
 
-def wait_for_backup(target, *topics):
-    """Until a restore point has these topics to their ends."""
+def wait_for_backup(target, *topics, may_hold_back=False):
+    """Until a restore point has these topics to their ends, and those of groups with no commit held back."""
     partitions = [(row["topic"], row["partition"]) for row in ask(target, "topic", "describe", *topics)]
 
     def is_complete():
         node = getattr(target, "nodes", [target])[0]
-        report = report_of(restore(node, "--dry-run", "--rehearse", "--at", "now", check=False))
+        done = restore(node, "--dry-run", "--rehearse", "--at", "now", check=False)
+        if b"are held back" in done.stderr and not may_hold_back and any(one.startswith("__") for one in topics):
+            return False
+        report = report_of(done)
         absent = {"end_offset": 0}
         return all(
             (topic.startswith("__") or (topic, index) in report)

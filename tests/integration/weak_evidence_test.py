@@ -10,7 +10,7 @@ import urllib.request
 from unittest import mock
 
 from disk_full_test import small_disk
-from fake_clock import FakeClock, remove_shared_memory
+from fake_clock import with_clock
 from harness import OTTLA, Broker, cli, run
 from local_cluster import LocalCluster, ask, states, wait_until
 from restore_guards_test import refusal_of_start
@@ -33,20 +33,6 @@ FOLDER = "__cluster_metadata-0"
 
 
 class Clocks(unittest.TestCase):
-    def with_clock(self, node):
-        clock = FakeClock(node.directory)
-        plain = node.command
-        node.command = lambda: clock.wrap(plain())
-        spawn = node.spawn
-
-        def spawn_and_clean_up():
-            events = spawn()
-            self.addCleanup(remove_shared_memory, node.process.pid)
-            return events
-
-        node.spawn = spawn_and_clean_up
-        return clock
-
     def make_active(self, cluster, wanted):
         def is_active(node):
             with urllib.request.urlopen(f"http://{node.host}:{node.admin}/metrics", timeout=5) as page:
@@ -64,7 +50,7 @@ class Clocks(unittest.TestCase):
         store = self.enterContext(tempfile.TemporaryDirectory())
         cluster = three_nodes(f"ottla.remote.storage={store}")
         wrong, right, _ = cluster.nodes
-        clock = self.with_clock(wrong)
+        clock = with_clock(self, wrong)
         self.enterContext(cluster)
         for topic in ("orders", "later", "marker"):
             create(cluster, topic, [])
@@ -101,7 +87,7 @@ class Clocks(unittest.TestCase):
         cluster = LocalCluster(1)
         controller = cluster.nodes[0]
         controller.overrides += ["default.replication.factor=1", "min.insync.replicas=1"]
-        clock = self.with_clock(controller)
+        clock = with_clock(self, controller)
         self.enterContext(cluster)
         cluster.join()
         create(cluster, "orders", [])

@@ -244,7 +244,8 @@ class History(Mishap):
         lose_disks(node)
         for key in self.keys(".ottla/packs"):
             S3.put(key, S3.get(key).replace(b"line-3", b"line-X"))
-        self.assertRegex(points(node)[-1]["damage"] or "", "table-0: .*checksum mismatch")
+        self.assertTrue(points(node)[-1]["whole"])
+        self.assertRegex(points(node, "--verify")[-1]["damage"] or "", "table-0: .*checksum mismatch")
 
     def test_older_metadata_names_what_it_lacks_and_lets_nothing_expire(self):
         node = self.started()

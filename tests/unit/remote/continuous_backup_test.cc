@@ -8,6 +8,7 @@
 #include "metadata/extensions.h"
 #include "remote/backup/coverage.h"
 #include "remote/backup/heads.h"
+#include "remote/backup/later_backups.h"
 #include "remote/backup/log_copy.h"
 #include "remote/backup/log_tail.h"
 #include "remote/backup/offset_barrier.h"
@@ -165,6 +166,49 @@ TEST(LogCopy, IsDueWhenItsOldestExtentHasReachedTheCompactionLag) {
     EXPECT_FALSE(is_past_compaction_lag(copy, INT64_MAX, WallTime{200}));
 }
 
+PartitionBackupPtr plain_backup(int64_t start, int64_t end, int32_t epoch, int64_t history = 0) {
+    return std::make_shared<const PartitionBackup>(
+        PartitionBackup{.leader_epoch = LeaderEpoch{history == 0 ? 0 : 2},
+                        .revision = end,
+                        .history_start = WallTime{history},
+                        .log_start = Offset{start},
+                        .end = Offset{start},
+                        .tail = LogTail{.end = Offset{end}, .last_epoch = LeaderEpoch{epoch}}});
+}
+
+TEST(LaterBackups, KeepsOnlyWhatCoversTheRecordsThatRetentionHasDeleted) {
+    LaterBackups later;
+    for (int64_t end = 1000; end > 100; end -= 10)
+        later.add(0, {{{}, plain_backup(std::max<int64_t>(end - 300, 0), end, 0)}},
+                  [](const auto&) { return true; });
+    const auto found = later.after({}, 0, plain_backup(0, 100, 0).get());
+    EXPECT_LE(found.links.size(), 5U);
+    Offset end{100};
+    for (const auto& link : found.links) {
+        EXPECT_LE(link.backup->log_start, end);
+        end = link.backup->records_end();
+    }
+    EXPECT_EQ(end, Offset{1000});
+}
+
+TEST(LaterBackups, AnotherHistoryCountsOnceItHasRecordsOfItsOwn) {
+    const auto ends_after = [](uint32_t generation,
+                               const std::vector<PartitionBackupPtr>& newest_first) {
+        LaterBackups later;
+        for (const PartitionBackupPtr& backup : newest_first)
+            later.add(generation, {{{}, backup}}, [](const auto&) { return true; });
+        const LaterEnds ends = later.after({}, 0, plain_backup(0, 100, 0).get()).ends;
+        return std::pair(ends.end.value(), ends.other_end.value());
+    };
+    EXPECT_EQ(ends_after(0, {plain_backup(0, 50, 0, 1)}), std::pair(0L, 0L));
+    EXPECT_EQ(ends_after(0, {plain_backup(0, 60, 2, 1)}), std::pair(0L, 60L));
+    EXPECT_EQ(ends_after(1, {plain_backup(0, 200, 9, 1), plain_backup(0, 100, 0, 1)}),
+              std::pair(200L, 0L))
+        << "a restore that gave up nothing";
+    EXPECT_EQ(ends_after(1, {plain_backup(0, 200, 9, 1), plain_backup(0, 90, 0, 1)}),
+              std::pair(0L, 200L));
+}
+
 /// Broker 1 leads the offsets, and broker 2 the topic "t".
 class ContinuousBackupTest : public testing::Test {
 public:
@@ -207,6 +251,7 @@ public:
         point.partitions[offsets] = std::make_shared<const PartitionBackup>(
             PartitionBackup{.kind = PartitionBackup::Kind::batches,
                             .end = Offset{offsets_end},
+                            .extents = {{.end = Offset{offsets_end}}},
                             .is_held_back = true});
         advance_barrier(point, before, image, reports, ++barriers);
         return point.find_restorable(offsets)->end.value();
@@ -259,6 +304,22 @@ TEST_F(ContinuousBackupTest, ATailInAPointGetsNoShorter) {
     EXPECT_EQ(merge(100), 100);
     EXPECT_EQ(merge(50), 100);
     EXPECT_EQ(merge(std::nullopt), 0) << "the topic has opted out";
+}
+
+TEST_F(ContinuousBackupTest, OnlyTheLeaderConfirmsThatABackupIsComplete) {
+    int64_t revision = 0;
+    const auto confirm = [&](int32_t broker) {
+        PartitionBackup backup{.leader_epoch = LeaderEpoch{5}, .revision = ++revision};
+        backup.tail = LogTail{.complete_at = WallTime{revision}};
+        const BackupReport report{
+            .broker = BrokerId{broker},
+            .partitions = {{output, std::make_shared<const PartitionBackup>(backup)}}};
+        EXPECT_FALSE(merge_reports(point, image, {{0, report}}));
+        return complete_at(*point.find(output)).value();
+    };
+    EXPECT_EQ(confirm(2), 1);
+    EXPECT_EQ(confirm(2), 2);
+    EXPECT_EQ(confirm(1), 2);
 }
 
 TEST_F(ContinuousBackupTest, OnlyADeletedTopicLosesItsTailWithoutAReport) {

@@ -1,0 +1,303 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a restore gives up is a finding, later records come back, and one topic returns to a running cluster."""
+
+import pathlib
+import shutil
+import tempfile
+import unittest
+
+from continuous_backup_test import KEYED, SMALL, TOPICS, call, lines
+from fake_clock import with_clock
+from harness import Broker, cli
+from local_cluster import ask, states, wait_until
+from mirrors import Procedure, do
+from restore_case import RestoreCase, numbers
+from tiered import (
+    LOG_START,
+    consume,
+    create,
+    doctor,
+    lose_disks,
+    offset,
+    points,
+    produce,
+    report_of,
+    restore,
+    three_nodes,
+    wait_for_backup,
+)
+
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/RESTORE.md"
+NO_UPLOADS = "remote.log.manager.copy.max.bytes.per.second=1"
+
+
+def commit(target, group, topic, position):
+    """As a consumer that assigns its partitions itself."""
+    call(target, "FindCoordinator", 1, {"key": group, "key_type": 0})
+    topics = [{"name": topic, "partitions": [{"partition_index": 0, "committed_offset": position}]}]
+    call(target, "OffsetCommit", 8, {"group_id": group, "generation_id_or_member_epoch": -1, "topics": topics})
+
+
+def positions(target, group):
+    call(target, "FindCoordinator", 1, {"key": group, "key_type": 0})
+    topics = call(target, "OffsetFetch", 7, {"group_id": group, "topics": None})["topics"]
+    return {topic["name"]: topic["partitions"][0]["committed_offset"] for topic in topics}
+
+
+def delete_records(target, topic, below):
+    topics = [{"name": topic, "partitions": [{"partition_index": 0, "offset": below}]}]
+    call(target, "DeleteRecords", 2, {"topics": topics, "timeout_ms": 30_000})
+
+
+def stall(node, topic):
+    """Under NO_UPLOADS, the backup gets only the first object of these records."""
+    produce(node, topic, lines(0, 2000, 1000))
+
+
+class Behind(RestoreCase):
+    def test_the_topics_of_a_broker_without_the_store_are_named(self):
+        cluster = self.enterContext(three_nodes(base=self.settings))
+        first, _, last = cluster.nodes
+        for topic, broker in (("idle", 2), ("orders", 3)):
+            wanted = {"name": topic, "num_partitions": -1, "replication_factor": -1}
+            wanted["assignments"] = [{"partition_index": 0, "broker_ids": [broker]}]
+            call(cluster, "CreateTopics", 7, {"topics": [wanted], "timeout_ms": 30_000})
+            produce(cluster, topic, numbers(0, 100))
+        wait_for_backup(cluster, "idle", "orders")
+        last.overrides.append(f"ottla.remote.storage={self.enterContext(tempfile.TemporaryDirectory())}")
+        last.restart("stop")
+        produce(cluster, "orders", numbers(100, 200))
+        wait_until(lambda: "behind: orders" in (points(first)[-1]["findings"] or ""))
+        done = restore(first, "--dry-run")
+        self.assertRegex(
+            done.stderr.decode(), r"warning: the backup of 1 topic\(s\) is behind.*: orders \(\d\d s, since"
+        )
+        report = report_of(done)
+        self.assertGreater(report["idle", 0]["as_of"], report["orders", 0]["as_of"] + 10_000)
+
+    def test_a_stuck_partition_is_named_and_holds_groups_back_only_up_to_the_bound(self):
+        node = Broker(*self.settings, SMALL)
+        clock = with_clock(self, node)
+        self.enterContext(node)
+        for topic in ("input", "output"):
+            create(node, topic, [])
+        produce(node, "input", numbers(0, 100))
+        for group in ("busy", "idle"):
+            commit(node, group, "input", 10)
+        wait_for_backup(node, "input", "output", "__consumer_offsets")
+        cli(node, "config", "alter", "brokers", "--set", NO_UPLOADS)
+        stall(node, "output")
+        commit(node, "busy", "input", 50)
+        self.assertNotIn("warning", self.wait_for_finding(node, "1 group(s) are held back"))
+
+        clock.set(3 * 3600)
+        self.wait_for_finding(node, "output (3 h 0 min")
+        commit(node, "busy", "input", 60)
+        self.wait_for_finding(node, "1 group(s) are held back")
+        wait_until(lambda: "output (3 h 0 min" in doctor(node))
+        self.assertEqual(states(node)["backup"], "weak")
+        wait_until(lambda: "input" not in points(node)[-1]["findings"])
+        errors = self.come_back(node)
+        self.assertRegex(errors, r"warning: 1 group\(s\) may skip input.* bound .*: busy\n")
+        self.assertEqual([positions(node, group)["input"] for group in ("busy", "idle")], [50, 10])
+
+    def test_every_group_waits_for_its_output_but_resets_and_deletions_stay(self):
+        node = self.broker(SMALL)
+        for topic in ("input", "trimmed", "output"):
+            create(node, topic, [])
+        for topic in ("input", "trimmed"):
+            produce(node, topic, numbers(0, 100))
+        for group in ("assigned", "back", "deleted"):
+            commit(node, group, "input", 20)
+        commit(node, "trimming", "trimmed", 20)
+        for group in ("member", "forward"):
+            consume(node, "input", "--group", group, "--max-messages", "20")
+        do(node, "config alter group queue --set share.auto.offset.reset=earliest")
+        share = "consume input --share --group queue --max-messages"
+        do(node, f"{share} 100")
+        produce(node, "input", numbers(100, 110))
+        wait_for_backup(node, "input", "trimmed", "output", "__consumer_offsets", "__share_group_state")
+
+        cli(node, "config", "alter", "brokers", "--set", NO_UPLOADS)
+        stall(node, "output")
+        for group in ("assigned", "back", "new"):
+            commit(node, group, "input", 50)
+        commit(node, "trimming", "trimmed", 50)
+        delete_records(node, "trimmed", 50)
+        consume(node, "input", "--group", "member")
+        do(node, f"{share} 10")
+        do(node, "group reset-offsets back --topic input --to-offset 5 --execute")
+        do(node, "group reset-offsets forward --topic input --to-offset 70 --execute")
+        do(node, "group delete deleted")
+        wait_for_backup(node, "__consumer_offsets", "__share_group_state", may_hold_back=True)
+        wait_until(lambda: report_of(restore(node, "--dry-run"))["trimmed", 0]["start_offset"] == 50)
+
+        expected = {"assigned": 20, "member": 20, "new": 0, "back": 5, "forward": 70, "deleted": None}
+        errors = self.come_back(node)
+        self.assertIn("were reset just before the point: forward\n", errors)
+        self.assertIn("have no earlier offset: new\n", errors)
+        self.assertEqual({group: positions(node, group).get("input") for group in expected}, expected)
+        self.assertEqual(positions(node, "trimming"), {"trimmed": 50})
+        self.assertEqual(do(node, f"{share} 10").split(), numbers(100, 110))
+
+
+class LaterRecords(RestoreCase):
+    def write(self, node, topics, first, end, width=10):
+        for topic in topics:
+            produce(node, topic, (f"key:{line}" for line in lines(first, end, width)), *KEYED)
+        wait_for_backup(node, *topics)
+
+    def test_a_restore_stops_for_later_records_and_reattaches_them(self):
+        node = self.broker(SMALL)
+        for topic, settings in TOPICS.items():
+            create(node, topic, settings)
+        create(node, "trimmed", [])
+        self.write(node, [*TOPICS, "trimmed"], 0, 100)
+        commit(node, "g", "plain", 10)
+        wait_for_backup(node, "__consumer_offsets")
+        at = ("--at", self.newest_point(node))
+        create(node, "later", ["retention.ms=3600000", "max.message.bytes=2000000"], 2)
+        produce(node, "later", ["one"], "--partition", "1")
+        self.write(node, TOPICS, 100, 200)
+        commit(node, "g", "plain", 150)
+        # No point has all of this topic, whose objects also fill a list.
+        trimmed = lines(0, 100, 10) + lines(100, 6000, 1000) + lines(6000, 6100, 10)
+        for first, end, width in ((100, 6000, 1000), (6000, 6100, 10)):
+            delete_records(node, "trimmed", first)
+            self.write(node, ["trimmed"], first, end, width)
+        wait_for_backup(node, "later", "__consumer_offsets")
+        do(node, "topic delete later")
+        lose_disks(node)
+
+        self.assertIn(
+            "later records: trimmed (6000 offsets)",
+            next(point["findings"] for point in points(node) if str(point["time"]) == at[1]),
+        )
+        for options in (("--dry-run",), ("--dry-run", "--rehearse")):
+            errors = restore(node, *at, *options).stderr.decode()
+            self.assertIn(
+                "trimmed (6000 offsets), plain (100 offsets), tiered (100 offsets), later (1 offsets)", errors
+            )
+        self.assert_stops(node, "Add --reattach to keep those that fit, or --accept-loss", *at)
+        self.assertEqual(report_of(restore(node, *at, "--dry-run", "--accept-loss"))["plain", 0]["end_offset"], 100)
+
+        def assert_has_all():
+            expected = {"plain": lines(0, 200, 10), "tiered": lines(0, 200, 10), "compacted": lines(0, 100, 10)}
+            for topic, values in {**expected, "trimmed": trimmed, "later": ["one"]}.items():
+                self.assertTrue(consume(node, topic) == values, topic)
+            self.assertEqual(positions(node, "g"), {"plain": 10})
+
+        self.assertIn("as they were at the point: compacted (100 offsets)", self.come_back(node, *at, "--reattach"))
+        assert_has_all()
+        settings = {row["setting"]: row["value"] for row in ask(node, "config", "describe", "topic", "later")}
+        self.assertEqual((settings["retention.ms"], settings["max.message.bytes"]), ("-1", "2000000"))
+        wait_until(lambda: points(node)[-1]["generation"] > points(node)[0]["generation"])
+        first = next(point for point in points(node) if point["generation"] > points(node)[0]["generation"])
+        self.come_back(node, "--at", str(first["time"]))
+        assert_has_all()
+
+    def test_a_held_point_gets_the_later_records_of_the_partitions_that_lost_nothing(self):
+        node = self.broker()
+        kept = {"plain": [], "tiered": [*TOPICS["tiered"], "segment.bytes=1048576"]}
+        for topic, settings in {**kept, "lost": []}.items():
+            create(node, topic, settings)
+        self.write(node, [*kept, "lost"], 0, 100, 1000)
+        self.copy_disk(node)
+        self.write(node, ["lost"], 100, 200, 1000)
+        advice = ("--at", self.start_from_old_disk(node), "--reattach")
+        self.write(node, kept, 100, 3000, 1000)
+        wait_until(lambda: len(list(self.store.glob("tiered-*/0/*.rsm-manifest"))) >= 2)
+        self.assertNotIn("warning", self.dry_run(node, *advice))
+        self.write(node, ["lost"], 5000, 5010)
+        lose_disks(node)
+        self.assert_stops(node, "do not fit this point: lost", *advice)
+        self.come_back(node, *advice, "--accept-loss")
+        for topic, end in {"plain": 3000, "tiered": 3000, "lost": 200}.items():
+            self.assertTrue(consume(node, topic) == lines(0, end, 1000), topic)
+
+    def test_a_damaged_point_costs_only_the_records_that_are_gone(self):
+        node = self.broker()
+        for topic, settings in {**TOPICS, "damaged": []}.items():
+            create(node, topic, settings)
+        self.write(node, [*TOPICS, "damaged"], 0, 100)
+        produce(node, "damaged", ["<gone>"])
+        wait_for_backup(node, "damaged")
+        self.write(node, TOPICS, 100, 200)
+        lose_disks(node)
+        for pack in self.store.glob(".ottla/packs/*"):
+            if b"<gone>" in pack.read_bytes():
+                pack.unlink()
+        self.assertIn("is not whole", self.come_back(node))
+        for topic, end in {**dict.fromkeys(TOPICS, 200), "damaged": 100}.items():
+            self.assertEqual(consume(node, topic), lines(0, end, 10), topic)
+
+
+class OneTopic(RestoreCase):
+    def test_only_the_named_topic_is_read(self):
+        node = self.broker()
+        for topic, values in (("small", ["<small>"]), ("large", ["<large>"] * 100)):
+            create(node, topic, [])
+            produce(node, topic, values)
+            wait_for_backup(node, topic)
+        node.kill()
+        [pack] = [path for path in self.store.glob(".ottla/packs/*") if b"<large>" in path.read_bytes()]
+        pack.write_bytes(pack.read_bytes().replace(b"<large>", b"<LARGE>"))
+
+        def are_whole():
+            return [points(node, *words.split())[-1]["whole"] for words in ("", "--verify", "--verify --topic small")]
+
+        self.assertEqual(are_whole(), [True, False, True])
+        pack.write_bytes(pack.read_bytes()[:100])
+        self.assertEqual(are_whole(), [False, False, True])
+        self.assertEqual(points(node, "--topic", "small")[-1]["offsets"], 1)
+        drill = Broker(*self.settings)
+        for options, code in (
+            ("--topic small", 2),
+            ("--verify", 2),
+            ("--rehearse --topic x", 1),
+            ("--list --topic x", 1),
+        ):
+            self.assertEqual(restore(drill, *options.split(), check=False).returncode, code, options)
+        self.assertNotIn(b"warning", restore(drill, "--rehearse", "--topic", "small").stderr)
+        topics = [row["topic"] for row in ask(self.enterContext(drill), "topic", "list")]
+        self.assertEqual((topics, consume(drill, "small")), (["__remote_log_metadata", "small"], ["<small>"]))
+
+    def test_the_manual_brings_one_topic_back_into_a_running_cluster(self):
+        live = self.enterContext(three_nodes(base=self.settings))
+        do(live, "topic create orders --partitions 2 --replication-factor 2 --config retention.ms=86400000")
+        create(live, "other", [])
+        for topic in ("orders", "other"):
+            produce(live, topic, numbers(0, 100), "--partition", "0")
+            commit(live, "billing", topic, 60)
+        delete_records(live, "orders", 10)
+        commit(live, "billing", "orders", 61)
+        wait_for_backup(live, "orders", "other", "__consumer_offsets")
+        good = self.newest_point(live.nodes[0])
+        delete_records(live, "orders", 100)
+        produce(live, "orders", ["bad"], "--partition", "0")
+        commit(live, "billing", "orders", 101)
+        commit(live, "billing", "other", 90)
+
+        drill = Broker(*self.settings, "node.id=1", "cluster.id=drill")
+        self.addCleanup(shutil.rmtree, drill.directory, ignore_errors=True)
+        file = pathlib.Path(drill.directory, "drill.properties")
+        file.write_text("".join(f"{line}\n" for line in drill.command()[3::2]))
+        values = {"drill.properties": file, "TIME": good, "LIVE": live.address, "DRILL": drill.address, "FACTOR": 2}
+        procedure = Procedure("Bring one topic back", MANUAL, **values)
+        self.assertIn("later records: orders", procedure.run(1)[0])
+        procedure.run(2)
+        self.enterContext(drill)
+        for step in (3, 4):
+            procedure.run(step)
+
+        self.assertEqual((offset(live, "orders", LOG_START), consume(live, "orders")), (10, numbers(10, 100)))
+        self.assertEqual(positions(live, "billing"), {"orders": 61, "other": 90})
+        self.assertEqual([len(row["replicas"].split(",")) for row in ask(live, "topic", "describe", "orders")], [2, 2])
+        drill.kill()
+        produce(live, "orders", ["new"], "--partition", "0")
+        wait_for_backup(live, "orders")
+        wait_until(lambda: set(states(live).values()) == {"good"})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A restore of an earlier point lets nobody in again."""
+
+import itertools
+import unittest
+
+from harness import Broker
+from local_cluster import ask, wait_until
+from mirrors import do
+from restore_case import RestoreCase
+from tiered import create, lose_disks, produce, restore, three_nodes, wait_for_backup
+
+AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+
+def acls(target):
+    return sorted(f"{row['principal']} {row['resource'].removeprefix('topic:')}" for row in ask(target, "acl", "list"))
+
+
+def users(target):
+    return {row["user"]: row["iterations"] for row in ask(target, "user", "list")}
+
+
+class Rights(RestoreCase):
+    def setUp(self):
+        super().setUp()
+        self.settings += ["ottla.backup.key=key", AUTHORIZER, "super.users=User:ANONYMOUS"]
+        self.markers = itertools.count()
+
+    def saved_point(self, node):
+        """One that has all earlier changes of the metadata."""
+        topic = f"marker-{next(self.markers)}"
+        create(node, topic, [])
+        wait_for_backup(node, topic)
+        return self.newest_point(node)
+
+    def started(self):
+        node = self.broker()
+        for topic in ("orders", "gone"):
+            create(node, topic, [])
+        for user in ("alice", "bob"):
+            do(node, f"user set {user}", "old\n")
+            do(node, f"acl allow {user} read topic:orders topic:gone")
+        return node, self.saved_point(node)
+
+    def revoke(self, node):
+        do(node, "user remove alice")
+        do(node, "user set bob --iterations 5000", "new\n")
+        do(node, "acl remove --user alice")
+        do(node, "acl allow carol read topic:orders")
+
+    def test_an_earlier_point_gets_the_newest_rights_unless_the_option_says_otherwise(self):
+        node, point = self.started()
+        before = (users(node), acls(node))
+        self.revoke(node)
+        do(node, "topic delete gone")
+        self.saved_point(node)
+        self.assertIn("no authorizer.class.name", self.dry_run(node, "--override", "authorizer.class.name="))
+        errors = self.come_back(node, "--at", point)
+        for text in ("user alice was removed", "user bob has another password", "removed: allow User:alice", "carol"):
+            self.assertIn(text, errors)
+        self.assertNotIn("authorizer", errors)
+        self.assertEqual(users(node), {"bob": 5000})
+        self.assertEqual(acls(node), ["User:alice gone", "User:bob gone", "User:bob orders", "User:carol orders"])
+        self.saved_point(node)
+        self.assertIn(
+            "ignores that later user alice was removed", self.come_back(node, "--at", point, "--point-rights")
+        )
+        self.assertEqual((users(node), acls(node)), before)
+
+    def test_a_held_point_keeps_its_rights_against_stale_metadata(self):
+        node, point = self.started()
+        self.copy_disk(node)
+        self.revoke(node)
+        produce(node, "orders", ["lost"])
+        wait_for_backup(node, "orders")
+        self.saved_point(node)
+        expected = (users(node), acls(node))
+        held = self.start_from_old_disk(node)
+        self.saved_point(node)
+        for time in (point, held):
+            drill = Broker(*self.settings)
+            restore(drill, "--rehearse", "--at", time)
+            with drill:
+                self.assertEqual((users(drill), acls(drill)), expected)
+
+    def test_lost_metadata_warns_of_users_whose_names_stay_encrypted(self):
+        node, _ = self.started()
+        earlier = set(self.store.glob(".ottla/packs/*.metadata"))
+        do(node, "user remove alice")
+        self.saved_point(node)
+        lose_disks(node)
+        for path in set(self.store.glob(".ottla/packs/*.metadata")) - earlier:
+            path.unlink()
+        self.assertFalse([path for path in self.store.glob(".ottla/points/*") if b"user alice" in path.read_bytes()])
+        errors = self.dry_run(node)
+        self.assertIn("the newer metadata is lost, so users", errors)
+        self.assertIn("users, passwords or delegation tokens: user alice: deleted", errors)
+
+    def test_the_nodes_of_a_rehearsal_agree_although_the_rights_change_meanwhile(self):
+        live, point = self.started()
+        self.revoke(live)
+        drill = three_nodes(base=self.settings)
+        for number, node in enumerate(drill.nodes):
+            do(live, f"acl allow user-{number} read topic:orders")
+            self.saved_point(live)
+            restore(node, "--rehearse", "--brokers", "1,2,3", "--at", point)
+        # The node with the newest rights comes when the others have committed theirs.
+        first, second, late = drill.nodes
+        for node in drill.nodes:
+            self.addCleanup(node.__exit__, None)
+        ready, _ = first.spawn()
+        second.start()
+        self.assertTrue(ready.wait(60))
+        late.start()
+        expected = [acl for acl in acls(live) if "user-2" not in acl]
+        wait_until(lambda: [(users(node), acls(node)) for node in drill.nodes] == [({"bob": 5000}, expected)] * 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
