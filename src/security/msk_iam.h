@@ -18,7 +18,15 @@ inline constexpr std::string_view kMskIam = "AWS_MSK_IAM";
 /// From the options of the login module. An unknown one is invalid_config.
 Result<AwsIdentity> read_aws_identity(const JaasModule& module);
 
-/// The region in the name of a broker of MSK; empty for another name.
+struct StsEndpoint {
+    std::string region;
+    /// Empty unless the login has awsShouldUseFips.
+    std::string fips_url;
+};
+/// AwsIdentity::sts_region has that option as AWS's pseudo regions do: as the prefix "fips-".
+StsEndpoint sts_endpoint_of(const AwsIdentity& identity);
+
+/// The region in a host name of AWS, such as that of a broker, a VPC endpoint or a load balancer; empty if it has none.
 std::string region_of_msk_host(std::string_view host);
 
 std::string msk_bearer_token(const AwsKeys& keys, const std::string& region, WallTime now);

@@ -12,14 +12,21 @@
 #include "remote/store/credential_chain.h"
 #include "remote/store/s3_responses.h"
 #include "remote/store/s3_signature.h"
+#include "security/msk_iam.h"
 
 namespace ottla::app {
 namespace {
 
 remote::S3Config chain_config(const AwsIdentity& identity) {
     remote::S3Config config;
-    config.region = identity.sts_region.empty() ? identity.region : identity.sts_region;
+    const security::StsEndpoint sts = security::sts_endpoint_of(identity);
+    config.region = sts.region;
     config.environment = environment_variables();
+    // An endpoint that the operator has named goes first.
+    if (!sts.fips_url.empty() &&
+        remote::first_variable(config.environment, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"})
+            .empty())
+        config.environment["AWS_ENDPOINT_URL_STS"] = sts.fips_url;
     if (!identity.is_of_process()) {
         config.credentials = {identity.keys.access_key, identity.keys.secret_key,
                               identity.keys.session_token};

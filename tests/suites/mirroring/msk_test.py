@@ -141,6 +141,8 @@ class Msk(unittest.TestCase):
         self.check_configured(bearer_file('awsProfileName="ops"'), "PROFILE")
         role = "arn:aws:iam::111122223333:role/mirror"
         self.check_configured(iam_file(f'awsRoleArn="{role}" awsRoleExternalId="x" awsStsRegion="us-west-2"'), "ROLE")
+        fips = f'awsRoleArn="{role}" awsRoleExternalId="x" awsStsRegion="us-west-2" awsShouldUseFips="true"'
+        self.check_configured(iam_file(fips), "ROLE")
         self.assertEqual({(form["RoleArn"], form["ExternalId"]) for form in self.sts.forms}, {(role, "x")})
 
     def test_a_request_brings_its_own_keys(self):

@@ -2,7 +2,7 @@ ottla_tests(acl_test.cc bearer_test.cc decision_cache_test.cc jaas_test.cc key_s
     plain_test.cc scram_test.cc)
 ottla_tests(principal_rules_test.cc authorizer_test.cc)
 ottla_tests(acl_removal_test.cc)
-ottla_tests(certificate_name_test.cc renewal_test.cc)
+ottla_tests(certificate_name_test.cc msk_iam_test.cc renewal_test.cc)
 ottla_tests(kafka_verdicts_test.cc)
 ottla_tests(rule_verdicts_test.cc)
 set_source_files_properties(kafka_verdicts_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
