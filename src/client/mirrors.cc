@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/json_writer.h"
 #include "base/tls_profile.h"
 #include "client/retry.h"
@@ -285,18 +286,21 @@ Result<MirrorCommand> MirrorCommand::decode(std::string_view text) {
 }
 
 Task<Result<Json>> run_mirror_command(Client& client, MirrorCommand command) {
-    constexpr Duration kBackoff = 500ms;
+    constexpr Duration kPollInterval = 500ms;
     Runtime& runtime = client.runtime();
     const Instant deadline = runtime.now() + command.timeout;
     const bool waits = command.verb == "promote" && command.executes;
+    Backoff backoff(runtime, {kDefaultBackoff.first, kPollInterval});
     for (bool is_first = true;; is_first = false) {
         Result<Json> report = co_await send_command(client, command);
         // A cluster that cannot be reached at all is reported at once.
         const bool repeats = report ? waits && report->find("obstacle") != nullptr
                                     : report.error().code == ErrorCode::not_coordinator ||
                                           (waits && !is_first && is_retriable(report.error().code));
-        if (!repeats || runtime.now() + 2 * kBackoff >= deadline) co_return report;
-        CO_TRY_STATUS(co_await runtime.sleep_for(kBackoff));
+        if (!repeats || runtime.now() + 2 * kPollInterval >= deadline) co_return report;
+        // Each attempt of a promotion reads the source, so that keeps its pace.
+        const Duration pause = report ? kPollInterval : backoff.next();
+        CO_TRY_STATUS(co_await runtime.sleep_for(pause));
         command.timeout = deadline - runtime.now();
     }
 }

@@ -2,6 +2,7 @@
 // Connections to the inter-broker listener that found no slot, and may be another broker's (server.h).
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/ip_address.h"
 #include "server/server.h"
 
@@ -16,7 +17,7 @@ using namespace std::chrono_literals;
 constexpr Duration kHandshakeSilence = 500ms;
 /// The same for one that has turned out to be a client's.
 constexpr Duration kClientSilence = 100ms;
-constexpr Duration kPollInterval = 20ms;
+constexpr BackoffPolicy kSlotBackoff{5ms, 20ms};
 
 }  // namespace
 
@@ -39,6 +40,7 @@ bool ShardServer::may_be_broker_address(const std::string& address) const {
 }
 
 Task<> ShardServer::make_provisional_room() {
+    Backoff backoff(runtime_, kSlotBackoff);
     while (provisional_.size() >= descriptors_.provisional && !stopping_) {
         const Instant now = runtime_.now();
         const auto replaced = std::ranges::find_if(provisional_, [this, now](const auto& entry) {
@@ -47,7 +49,7 @@ Task<> ShardServer::make_provisional_room() {
             return !connection.is_node() && now - connection.heard_at() >= silence;
         });
         if (replaced == provisional_.end()) {
-            (void)co_await runtime_.sleep_for(kPollInterval);
+            (void)co_await backoff.sleep();
             continue;
         }
         frontend_.services().limits.reached(broker::Limit::provisional_connections,
@@ -64,6 +66,7 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
     provisional->second.is_client = !is_node;
     const Slot kind = is_node ? Slot(Guests::peers) : provisional->second.slot;
     std::optional<Error> error = is_node ? std::nullopt : provisional->second.refusal;
+    Backoff backoff(runtime_, kSlotBackoff);
     while (!error && !session.is_gone) {
         auto admitting = ask_for_place(session.peer.host, kind, Attempt::retry);
         const Result<Duration> admitted = co_await std::move(admitting);
@@ -75,9 +78,7 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
         if (admitted.error().code != ErrorCode::would_block) {
             error = admitted.error();
         } else if (!session.is_gone) {
-            auto later = runtime_.sleep_for(kPollInterval);
-            auto gone = session.gone.wait();
-            (void)co_await when_any(later, gone);
+            co_await backoff.sleep_unless(session.gone);
         }
     }
     if (error) log_refusal(session.peer.host, *error);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "base/printable.h"
 #include "config/internal_topics.h"
 #include "config/node_facts.h"
@@ -47,11 +48,11 @@ Task<Status> TopicCreator::wait_for(std::vector<std::string> topics) {
 Task<> TopicCreator::run(std::string topic, std::string cause) {
     const Gate::Pass inside = background_.enter();
     if (!inside) co_return;
-    constexpr std::chrono::milliseconds kPollInterval{50};
+    Backoff backoff(runtime_, kFailoverBackoff);
     const Instant deadline = runtime_.now() + kWaitForBrokers;
     while (runtime_.now() < deadline &&
            expects_more_brokers(topic, node_.settings, metadata_.image())) {
-        (void)co_await runtime_.sleep_for(kPollInterval);
+        (void)co_await backoff.sleep();
         if (is_cancelled_) co_return;
     }
     protocol::CreateTopicsRequest request;

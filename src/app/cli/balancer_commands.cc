@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "app/cli/departure_report.h"
+#include "base/backoff.h"
 #include "base/settings/balancer.h"
 #include "client/retry.h"
 #include "health/cluster.h"
@@ -51,12 +52,12 @@ Task<Result<BalancerStatus>> request_status_once(Session session,
 /// It outlasts a failover.
 Task<Result<BalancerStatus>> request_status(Session session, const std::vector<int32_t>& leaving) {
     const Instant deadline = session.deadline();
-    while (true) {
+    for (Backoff backoff(session.client.runtime(), kBackgroundBackoff);;) {
         Result<BalancerStatus> status = co_await request_status_once(session, leaving);
         if (status || !client::is_retriable(status.error().code) ||
             session.client.runtime().now() >= deadline)
             co_return status;
-        (void)co_await session.client.runtime().sleep_for(kStatusInterval);
+        (void)co_await backoff.sleep();
     }
 }
 

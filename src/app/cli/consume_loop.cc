@@ -80,6 +80,7 @@ void ConsumeLoop::interrupt() {
 Task<Result<client::Topic>> ConsumeLoop::wait_for_topic(Session session, std::string name) const {
     Runtime& runtime = session.client.runtime();
     const Instant deadline = options.idle_timeout ? runtime.now() + *options.idle_timeout : kNever;
+    Backoff backoff(runtime, {kDefaultBackoff.first, kPollTimeout});
     for (bool is_first = true;; is_first = false) {
         auto found = co_await find_topic(session, name, options.creates_topics);
         const bool is_missing =
@@ -88,7 +89,7 @@ Task<Result<client::Topic>> ConsumeLoop::wait_for_topic(Session session, std::st
             runtime.now() >= deadline)
             co_return found;
         if (is_first) notice(fmt::format("topic {} does not exist; waiting for it", name));
-        (void)co_await runtime.sleep_for(kPollTimeout);
+        (void)co_await backoff.sleep();
     }
 }
 

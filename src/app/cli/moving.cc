@@ -9,6 +9,7 @@
 #include "app/cli/move_progress.h"
 #include "app/cli/requests.h"
 #include "app/cli/topics.h"
+#include "base/backoff.h"
 #include "client/administration.h"
 
 namespace ottla::app {
@@ -164,12 +165,16 @@ private:
                 topics.push_back({.name = partition.topic});
         }
         // A broker's metadata can be behind the controller's.
-        for (int attempt = 1;; ++attempt) {
+        Runtime& runtime = session_.client.runtime();
+        Backoff backoff(runtime, {kDefaultBackoff.first, kBetweenLooks});
+        for (Duration paused{};;) {
             const auto metadata = co_await call_any(session_, request);
             const Status arrived =
                 metadata ? check_arrival(*metadata, targets) : std::unexpected(metadata.error());
-            if (arrived || attempt == kMostFailedLooks) co_return arrived;
-            CO_TRY_STATUS(co_await session_.client.runtime().sleep_for(kBetweenLooks));
+            if (arrived || paused >= kMostFailedLooks * kBetweenLooks) co_return arrived;
+            const Duration pause = backoff.next();
+            CO_TRY_STATUS(co_await runtime.sleep_for(pause));
+            paused += pause;
         }
     }
 

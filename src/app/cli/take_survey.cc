@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "app/cli/partition_states.h"
+#include "base/backoff.h"
 #include "base/loopback.h"
 #include "health/backup.h"
 #include "health/cluster.h"
@@ -50,12 +51,11 @@ bool knows_more(const protocol::DescribeClusterResponse& one,
 
 /// A script that checks health once, as soon as the nodes are ready, gets the brokers' verdict on the store.
 Task<Result<Survey>> await_store_check(Session session, Instant deadline) {
-    constexpr Duration kPollInterval = std::chrono::milliseconds(200);
     Runtime& runtime = session.client.runtime();
-    while (true) {
+    for (Backoff backoff(runtime, {kDefaultBackoff.first, std::chrono::milliseconds(200)});;) {
         CO_TRY(Survey survey, co_await take_survey(session));
         if (!health::is_checking_store(survey) || runtime.now() >= deadline) co_return survey;
-        CO_TRY_STATUS(co_await runtime.sleep_for(kPollInterval));
+        CO_TRY_STATUS(co_await backoff.sleep());
     }
 }
 

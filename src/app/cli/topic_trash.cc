@@ -13,6 +13,7 @@
 
 #include "app/cli/config_changes.h"
 #include "app/inspect/report.h"
+#include "base/backoff.h"
 #include "base/coordinator_topics.h"
 #include "base/uuid.h"
 #include "client/offsets.h"
@@ -25,8 +26,6 @@ namespace {
 
 using client::TrashedTopic;
 using client::TrashSurvey;
-
-constexpr Duration kPollInterval = std::chrono::milliseconds(100);
 
 void warn_of_gaps(const TrashSurvey& survey) {
     for (const std::string& gap : survey.gaps) notice("part of the trash is unknown: " + gap);
@@ -179,10 +178,11 @@ private:
         const Instant deadline = session.deadline();
         auto ends =
             co_await client::offsets_at(session.client, partitions, client::kLogEnd, deadline);
+        Backoff backoff(session.client.runtime(), kDefaultBackoff);
         while (!ends || std::ranges::any_of(*ends, is_short)) {
             const bool is_denied =
                 !ends && ends.error().code == ErrorCode::topic_authorization_failed;
-            if (is_denied || session.client.runtime().now() + kPollInterval >= deadline) {
+            if (is_denied || !backoff.has_time(deadline)) {
                 co_return fail(ErrorCode::request_timed_out,
                                fmt::format("topic {0} was undeleted, but its records cannot all be "
                                            "read yet ({1}); see `ottla topic describe {0}`",
@@ -190,7 +190,7 @@ private:
                                            ends ? "too few replicas may be in sync"
                                                 : error_text(ends.error())));
             }
-            CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
+            CO_TRY_STATUS(co_await backoff.sleep());
             session.client.forget(options.name);
             ends =
                 co_await client::offsets_at(session.client, partitions, client::kLogEnd, deadline);
@@ -223,8 +223,9 @@ public:
         }
         CO_TRY_STATUS(co_await client::purge_topic(session.client, id, session.deadline()));
         const Instant deadline = session.deadline();
+        Backoff backoff(session.client.runtime(), kDefaultBackoff);
         do {
-            CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
+            CO_TRY_STATUS(co_await backoff.sleep());
             CO_TRY(survey, co_await client::survey_purge(session.client, id, session.deadline()));
         } while ((survey.topics.contains(id) || !survey.purge_backlog.empty()) &&
                  session.client.runtime().now() < deadline);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "audit/file_sink.h"
+#include "base/backoff.h"
 #include "base/json_writer.h"
 #include "base/settings/access.h"
 #include "config/node_facts.h"
@@ -20,10 +21,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kCollectInterval = 200ms;
-constexpr Duration kRetryInterval = 1s;
+constexpr BackoffPolicy kWriteBackoff{kCollectInterval, 1s};
 constexpr Duration kHeadInterval = 1h;
 /// Fewer are normal while a cluster starts or a leader moves.
-constexpr uint64_t kFailuresBeforeWarning = 5;
+constexpr uint64_t kFailuresBeforeWarning = 8;
 constexpr size_t kMaxPendingBytes = 1024UZ * 1024;
 constexpr uint64_t kLinesPerTurn = 64;
 
@@ -126,11 +127,13 @@ Task<> AuditLog::stop() {
 
 Task<> AuditLog::write_loop() {
     const Gate::Pass pass = inside_.enter();
+    Backoff backoff(first_.runtime(), kWriteBackoff);
     while (pass && !stopping_) {
         if (sink_->pending_bytes() < kMaxPendingBytes) co_await collect();
         const Status flushed = co_await sink_->flush();
         report(flushed);
-        auto over = first_.runtime().sleep_for(flushed ? kCollectInterval : kRetryInterval);
+        if (flushed) backoff.reset();
+        auto over = first_.runtime().sleep_for(flushed ? kCollectInterval : backoff.next());
         auto stops = stops_.wait();
         if (!stopping_) (void)co_await when_any(over, stops);
     }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/backoff.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
@@ -20,7 +21,7 @@ namespace ottla::node {
 
 namespace {
 
-constexpr Duration kFullDiskInterval = std::chrono::milliseconds(500);
+constexpr BackoffPolicy kFullDiskBackoff{kBackgroundBackoff.first, std::chrono::milliseconds(500)};
 
 Task<Status> begin_writing(broker::Shard& shard, std::string log_dir) {
     CO_TRY_STATUS(co_await shard.store().begin_writing(log_dir));
@@ -193,8 +194,9 @@ Task<> NodeStorage::finish_recovery() {
 Task<Status> NodeStorage::finish_recovery_of(size_t index) {
     const std::string path = directories_->served()[index].path;
     Status finished = co_await directories_->finish_recovery(index);
+    Backoff backoff(lifecycle_.runtime(), kFullDiskBackoff);
     while (!finished && finished.error().code == ErrorCode::no_space && !lifecycle_.is_stopping()) {
-        co_await lifecycle_.sleep_for(kFullDiskInterval);
+        co_await lifecycle_.sleep_for(backoff.next());
         finished = co_await directories_->finish_recovery(index);
     }
     log_warnings();

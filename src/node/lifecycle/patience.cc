@@ -3,13 +3,14 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.h"
+
 namespace ottla::node {
 
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kBetweenAttempts = 100ms;
 /// Until it is worth a line.
 constexpr Duration kLong = 2s;
 constexpr Duration kSayAgain = 30s;
@@ -29,7 +30,9 @@ Task<bool> Patience::wait_for(std::string what) {
         log_.write(LogLevel::info, fmt::format("waiting for {}", what_));
     }
     if (over_) co_return false;
-    auto moment = runtime_.sleep_for(kBetweenAttempts);
+    // Callers come and go, so the time that this has been waited for stands in for the number of pauses.
+    const auto pauses = static_cast<uint64_t>((now - since_) / kDefaultBackoff.first);
+    auto moment = runtime_.sleep_for(kDefaultBackoff.after(pauses, runtime_.random()));
     auto news = news_.wait();
     (void)co_await when_any(moment, news);
     co_return !over_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/settings/network.h"
 #include "node/lifecycle/run_on.h"
 #include "node/listeners/protection.h"
@@ -15,7 +16,7 @@ namespace {
 
 using broker::ListenerConfig;
 
-constexpr Duration kListenerRetryInterval = std::chrono::seconds(10);
+constexpr BackoffPolicy kListenerBackoff{std::chrono::seconds(1), std::chrono::seconds(10)};
 
 const ListenerConfig* named(const std::vector<ListenerConfig>& all, std::string_view name) {
     const auto found = std::ranges::find(all, name, &ListenerConfig::name);
@@ -232,13 +233,13 @@ void BrokerListeners::settings_changed(const Settings& /*settings*/) {
 
 Task<> BrokerListeners::watch() {
     const Gate::Pass pass = inside_.enter();
+    Backoff backoff(ports_.runtime, kListenerBackoff);
     while (pass && !is_stopping_) {
         if (!has_new_settings_ && failure_.empty()) {
+            backoff.reset();
             (void)co_await wake_.wait();
         } else if (!has_new_settings_) {
-            auto woken = wake_.wait();
-            auto retry = ports_.runtime.sleep_for(kListenerRetryInterval);
-            (void)co_await when_any(woken, retry);
+            co_await backoff.sleep_unless(wake_);
         }
         if (!is_stopping_) co_await reconcile();
     }

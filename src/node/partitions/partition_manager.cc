@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/backoff.h"
 #include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
 #include "base/uuid.h"
@@ -33,8 +34,6 @@ constexpr size_t kMostBatches = 1000;
 /// After a larger change, a worker frees the old image.
 constexpr size_t kMaxInlineChanges = 256;
 constexpr size_t kNamesInLine = 10;
-/// Between two attempts to open a log that lacks space.
-constexpr Duration kSpacePause = std::chrono::seconds(1);
 
 std::string some_of(const std::vector<std::string_view>& topics) {
     const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
@@ -501,7 +500,10 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     turn_ended_.notify_all();
     if (works.empty() || is_closing_) co_return;
     // Without their names: deletions that make space go first.
-    (void)co_await control_.runtime().sleep_for(kSpacePause);
+    const Duration pause =
+        kBackgroundBackoff.after(works.front().pauses, control_.runtime().random());
+    for (FileWork& work : works) ++work.pauses;
+    (void)co_await control_.runtime().sleep_for(pause);
     FilesByShard again;
     again.emplace(owner, std::move(works));
     if (!is_closing_) work_behind(std::move(again));

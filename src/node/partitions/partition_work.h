@@ -61,6 +61,8 @@ struct FileWork {
     bool is_deferred = false;
     /// open: the last attempt met a full disk.
     bool lacks_space = false;
+    /// How often it has waited for space.
+    uint64_t pauses = 0;
     /// open: it has failed for another reason, and is not tried again.
     bool is_unusable = false;
 };

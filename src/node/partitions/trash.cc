@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/process_stats.h"
 #include "base/settings/balancer.h"
 #include "base/settings/logs.h"
@@ -29,7 +30,7 @@ using storage::KeepReason;
 constexpr size_t kParallelFolders = 8;
 /// An undelete takes effect or fails within this time.
 constexpr Duration kHoldTime = std::chrono::minutes(1);
-constexpr Duration kRemovalRetryInterval = std::chrono::seconds(30);
+constexpr BackoffPolicy kRemovalBackoff{std::chrono::seconds(4), std::chrono::seconds(30)};
 constexpr Duration kMaxSpaceCheckInterval = std::chrono::seconds(5);
 /// A log that takes longer to arrive may itself be waiting for space.
 constexpr Duration kArrivalTimeout = std::chrono::seconds(10);
@@ -384,7 +385,9 @@ Task<Status> Trash::remove(Key key, bool needs_space) {
     const Status removed = co_await storage::remove_kept_log(syncs, log);
     found = entries_.find(key);
     if (removed && found != entries_.end() && found->second.is_being_removed) entries_.erase(found);
-    if (!removed && std::exchange(next_check_, runtime_.now() + kRemovalRetryInterval) == kNever) {
+    if (entries_.empty()) failed_removals_ = 0;
+    if (!removed && next_check_ == kNever) {
+        next_check_ = runtime_.now() + kRemovalBackoff.after(failed_removals_++, runtime_.random());
         log_.write(LogLevel::warning, fmt::format("trash: failed to remove {}, will retry: {}",
                                                   storage::kept_path(log), removed.error().detail));
     }

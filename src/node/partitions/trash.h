@@ -146,6 +146,8 @@ private:
     bool is_check_due_ = false;
     uint64_t last_serial_ = 0;
     Instant next_check_ = kNever;
+    /// The checks in which a removal has failed, since the trash was last empty.
+    uint64_t failed_removals_ = 0;
     Event changed_;
     Background background_;
     TrashMover mover_;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/time_slice.h"
 #include "config/cordoned.h"
 #include "node/partitions/folder_copy.h"
@@ -20,7 +21,7 @@ namespace {
 
 constexpr size_t kParallelMoves = 8;
 constexpr Duration kMovePassInterval = std::chrono::seconds(1);
-constexpr Duration kMoveRetryInterval = std::chrono::seconds(30);
+constexpr BackoffPolicy kMoveBackoff{std::chrono::seconds(4), std::chrono::seconds(30)};
 
 bool is_same_log(const IdleLog& one, const IdleLog& other) {
     return one.listed && other.listed && one.listed->bytes == other.listed->bytes &&
@@ -80,6 +81,7 @@ Task<> TrashMover::move_all() {
                    fmt::format("trash: moving {} log(s) off cordoned directories", keys.size()));
     auto each = [this, &keys](size_t i) { return try_move(keys[i]); };
     (void)co_await fan_out(runtime, keys.size(), kParallelMoves, each);
+    if (!keys.empty()) failed_passes_ = retry_at_.empty() ? 0 : failed_passes_ + 1;
     (void)co_await background_.sleep_for(kMovePassInterval);
     is_moving_ = false;
 }
@@ -99,9 +101,9 @@ Task<Status> TrashMover::try_move(TrashKey key) {
         moving_bytes_ -= source.listed->bytes;
     }
     if (moved || background_.is_stopped() || !is_unchanged(key, source)) co_return Status();
-    retry_at_[key] = now() + kMoveRetryInterval;
+    retry_at_[key] = now() + kMoveBackoff.after(failed_passes_, services_.ports.runtime.random());
     if (next_warning_ > now()) co_return Status();
-    next_warning_ = now() + kMoveRetryInterval;
+    next_warning_ = now() + kMoveBackoff.max;
     log_.write(LogLevel::warning,
                fmt::format("trash: failed to move {} off its cordoned directory, will retry: {}",
                            storage::kept_path(source.log), moved.error().detail));

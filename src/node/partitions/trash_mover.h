@@ -76,6 +76,8 @@ private:
     std::set<Uuid> failed_;
     /// For the logs whose move has failed.
     std::map<TrashKey, Instant> retry_at_;
+    /// The passes in a row that have left a log to retry.
+    uint64_t failed_passes_ = 0;
     /// Of the logs that are being copied.
     int64_t moving_bytes_ = 0;
     Instant next_warning_{};

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "metadata/extensions.h"
 #include "ottla/fan_out.h"
 
@@ -17,7 +18,7 @@ namespace ottla::node {
 namespace {
 
 constexpr Duration kClockInterval = std::chrono::seconds(5);
-constexpr Duration kClockRetryInterval = std::chrono::milliseconds(500);
+constexpr BackoffPolicy kClockBackoff{kBackgroundBackoff.first, std::chrono::milliseconds(500)};
 /// The error of a sample is half of its round trip, and has to stay below the tolerance.
 constexpr Duration kClockTimeout = std::chrono::seconds(5);
 constexpr Duration kSkewWarningInterval = std::chrono::minutes(10);
@@ -47,6 +48,7 @@ std::vector<BrokerId> ClockWatch::other_voters() const {
 
 Task<> ClockWatch::run() {
     const Gate::Pass pass = lifecycle_.background().enter();
+    Backoff backoff(lifecycle_.runtime(), kClockBackoff);
     while (pass && !lifecycle_.is_stopping()) {
         const std::vector<BrokerId> voters = other_voters();
         const BrokerId self = quorum_.driver().raft().self().id;
@@ -59,8 +61,9 @@ Task<> ClockWatch::run() {
         (void)co_await fan_out(lifecycle_.runtime(), voters.size(), 8, request);
         if (lifecycle_.is_stopping()) co_return;
         report();
-        const Duration pause =
-            quorum_.driver().cluster_time().earliest ? kClockInterval : kClockRetryInterval;
+        const bool knows_time = static_cast<bool>(quorum_.driver().cluster_time().earliest);
+        if (knows_time) backoff.reset();
+        const Duration pause = knows_time ? kClockInterval : backoff.next();
         co_await lifecycle_.sleep_for(pause);
     }
 }

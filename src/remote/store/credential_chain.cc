@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/ip_address.h"
 #include "base/java_text.h"
 #include "base/uri.h"
@@ -20,7 +21,8 @@ namespace ottla::remote {
 namespace {
 
 constexpr Duration kMinRenewalInterval = std::chrono::seconds(1);
-constexpr Duration kRenewalRetryInterval = std::chrono::seconds(10);
+/// While the old credentials are still valid.
+constexpr BackoffPolicy kRenewalBackoff{2 * kMinRenewalInterval, std::chrono::seconds(10)};
 constexpr Duration kFileRenewalInterval = std::chrono::minutes(1);
 constexpr Duration kRenewalTimeout = std::chrono::seconds(5);
 constexpr Duration kInstanceTokenTimeout = std::chrono::seconds(1);
@@ -71,7 +73,9 @@ Task<> CredentialChain::renew(Instant deadline) {
     is_renewing_ = true;
     Found found = co_await search(deadline);
     is_renewing_ = false;
-    Duration interval = current_ ? kRenewalRetryInterval : kMinRenewalInterval;
+    Duration interval = kMinRenewalInterval;
+    if (found) failed_renewals_ = 0;
+    if (!found && current_) interval = kRenewalBackoff.after(failed_renewals_++, runtime_.random());
     if (found && found->expires == kNoTimestamp) {
         interval = kFileRenewalInterval;
     } else if (found) {

@@ -49,6 +49,7 @@ private:
     Instant last_renewal_;
     Instant next_renewal_;
     bool is_renewing_ = false;
+    uint64_t failed_renewals_ = 0;
     Event renewed_;
 };
 

@@ -2,6 +2,7 @@
 // How fetches wait for the records of a share partition, and acquire them.
 #include <fmt/format.h>
 
+#include "base/backoff.h"
 #include "config/node_facts.h"
 #include "features/share/delivery/share_partition.h"
 #include "features/share/queue/queue_batches.h"
@@ -19,7 +20,6 @@ constexpr Duration kHandoverTimeout = std::chrono::milliseconds(5);
 constexpr int kMaxReads = 64;
 /// Of the log, decoded for a queue in one step.
 constexpr size_t kIndexBytes = 128UZ * 1024;
-constexpr Duration kIndexRetryDelay = std::chrono::seconds(1);
 /// After each kIndexBytes of a preview, which must not slow down the delivery.
 constexpr Duration kPreviewPause = std::chrono::milliseconds(10);
 constexpr Duration kMinAcknowledgeWait = std::chrono::milliseconds(1);
@@ -152,12 +152,14 @@ void SharePartition::start_indexing() {
 }
 
 Task<> SharePartition::preview_records() {
+    Backoff backoff(runtime_, kBackgroundBackoff);
     while (refresh() && wants_preview()) {
         const Result<LogPiece> piece = co_await read(queue_->preview_end(), kIndexBytes);
         if (!piece || queue_ == nullptr) {
-            co_await pause_until(runtime_.now() + kIndexRetryDelay);
+            co_await pause_until(runtime_.now() + backoff.next());
             continue;
         }
+        backoff.reset();
         for (const LogBatch& batch : piece->batches_from(queue_->preview_end())) {
             if (batch.is_deliverable) {
                 const Buffer bytes = piece->bytes_of(batch);
@@ -172,6 +174,7 @@ Task<> SharePartition::preview_records() {
 }
 
 Task<> SharePartition::index_records() {
+    Backoff backoff(runtime_, kBackgroundBackoff);
     while (refresh() && wants_records()) {
         const Result<LogPiece> piece = co_await read(queue_->index_end(), kIndexBytes);
         if (queue_ == nullptr || reload_by_) break;
@@ -182,7 +185,8 @@ Task<> SharePartition::index_records() {
                              name_of(indexed.error().code)));
         }
         react();
-        const Duration delay = indexed ? kHandoverTimeout : kIndexRetryDelay;
+        if (indexed) backoff.reset();
+        const Duration delay = indexed ? kHandoverTimeout : backoff.next();
         if (!indexed || piece->batches_from(Offset{0}).empty())
             co_await pause_until(runtime_.now() + delay);
         co_await runtime_.yield();
@@ -213,6 +217,7 @@ std::vector<AckRange> SharePartition::gaps_of(const LogPiece& piece, const LogBa
 }
 
 Task<> SharePartition::remove_compacted() {
+    Backoff backoff(runtime_, kBackgroundBackoff);
     for (Offset from{0}; refresh() && !reload_by_;) {
         from = queue_->next_pending(from);
         if (from == kNoOffset || from >= cleaned_end_) break;
@@ -225,8 +230,9 @@ Task<> SharePartition::remove_compacted() {
                     queue_->remove_pending(gap.first, gap.end);
             }
             react();
+            backoff.reset();
         }
-        const Duration pause = is_read ? kPreviewPause : kIndexRetryDelay;
+        const Duration pause = is_read ? kPreviewPause : backoff.next();
         co_await pause_until(runtime_.now() + pause);
     }
     is_removing_compacted_ = false;

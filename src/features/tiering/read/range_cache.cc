@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/backoff.h"
+
 namespace ottla::tiering {
 
 namespace {
@@ -155,7 +157,7 @@ Task<Result<RangeCache::Bytes>> RangeCache::download(RemoteSourcePtr source,
                                                      size_t min_bytes,
                                                      size_t max_bytes) {
     // Holds also end by time.
-    constexpr Duration kRetryInterval = std::chrono::milliseconds(20);
+    Backoff backoff(context_.runtime, {kFailoverBackoff.first, std::chrono::milliseconds(20)});
     CO_TRY_STATUS(co_await waiting_.take(1));
     full_since_ = context_.runtime.now();
     std::optional<Bytes> found;
@@ -163,7 +165,7 @@ Task<Result<RangeCache::Bytes>> RangeCache::download(RemoteSourcePtr source,
         found = try_complete(source, position, min_bytes, max_bytes);
         if (!found)
             (void)co_await context_.background.wait(released_,
-                                                    context_.runtime.now() + kRetryInterval);
+                                                    context_.runtime.now() + backoff.next());
     }
     full_since_ = kNever;
     waiting_.give_back(1);
