@@ -80,6 +80,27 @@ class Fetches(Sources):
         self.assertGreater(time.monotonic() - began, 2, "without a backoff, these take a tenth of a second")
         self.assertEqual(records(self.copy, "t", "%v"), ["a", "b"])
 
+    def test_old_records_are_read_as_committed_only_if_they_have_transactions(self):
+        """Like a remote store that is too slow to be searched for aborted transactions."""
+
+        def fetch(request, forward):
+            response = forward(request)
+            for one in partitions_of(response):
+                if request["isolation_level"] == 1 and b"remote" in (one["records"] or b""):
+                    one["records"] = b""
+            return response
+
+        self.link.hooks["Fetch"] = fetch
+        do(self.source, "produce t", "remote\n")
+        do(self.source, "topic create u")
+        do(self.source, "produce u", "before it\n")
+        open_transaction(self.source, "u")
+        do(self.source, "produce u", "behind it\n")
+        create(self.copy, self.link)
+        wait_for(self.copy, "t", log_end=3)
+        wait_for(self.copy, "u", log_end=1, reason="transaction is open")
+        self.assertEqual(records(self.copy, "u", "%v"), ["before it"])
+
 
 class Groups(Sources):
     def test_groups_that_are_not_listed_are_asked_for_by_name(self):

@@ -24,7 +24,7 @@ struct Table {
 };
 constexpr Table kMirrors{
     "mirrors",
-    "mirror,source,state,topics,mirroring,paused,stopped,promoted,lag,lag_seconds,problems"};
+    "mirror,source,state,topics,mirroring,paused,stopped,promoted,lag,lag_seconds,problems,reason"};
 constexpr Table kPartitions{"partitions",
                             "topic,partition,state,source_end,log_end,lag,lag_seconds,reason"};
 constexpr Table kGroups{"groups", "group,type,state,partitions,age_seconds,reason"};

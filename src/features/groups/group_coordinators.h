@@ -49,6 +49,9 @@ public:
     [[nodiscard]] Task<GroupCounts> count_groups() const override;
     Task<std::optional<bool>> has_members(PartitionKey key, std::string group) override;
     Task<Result<bool>> commit_mirrored(const MirroredGroup& group) override;
+    Task<Result<std::vector<LocalOffset>>> read_local(const std::string& mirror,
+                                                      const MirroredGroup& group) override;
+    Task<Status> raise_mirrored(const MirroredGroup& group) override;
 
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
     [[nodiscard]] const ShareReporter& share_reporter() const override { return share_reporter_; }

@@ -114,6 +114,7 @@ public:
     void commit_mirrored(Ticket ticket,
                          const protocol::OffsetCommitRequest& request,
                          const std::vector<WallTime>& adopted_at,
+                         bool ignores_members,
                          Turn step);
     /// OffsetDeleteResponse
     void delete_offsets(Ticket ticket, const protocol::OffsetDeleteRequest& request, Turn turn);

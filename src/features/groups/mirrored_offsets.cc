@@ -90,16 +90,51 @@ void add_stale_commits(const metadata::MetadataImage& image,
     }
 }
 
+Result<PartitionKey> offsets_partition(const metadata::MetadataImage& image,
+                                       const std::string& group) {
+    const metadata::TopicPtr topic = image.topic(kGroupTopic);
+    if (!topic) return fail(ErrorCode::not_coordinator, "__consumer_offsets does not exist yet");
+    return PartitionKey{topic->id, coordinator::partition_of(
+                                       group, static_cast<int32_t>(topic->partitions.size()))};
+}
+
+Task<Result<std::vector<LocalOffset>>> share_start_offsets(ShareStateDriver& driver,
+                                                           const MirroredGroup& group) {
+    std::vector<PartitionKey> keys;
+    keys.reserve(group.offsets.size());
+    for (const MirroredOffset& one : group.offsets) keys.push_back(one.partition);
+    const auto states = co_await driver.read_progress(group.id, std::move(keys));
+    std::vector<LocalOffset> found;
+    for (const ShareStateResult& state : states) {
+        if (state.error != ErrorCode::none) co_return fail(state.error, state.message);
+        if (state.start_offset != kNoOffset) found.push_back({state.partition, state.start_offset});
+    }
+    co_return found;
+}
+
+std::vector<LocalOffset> committed_in_mirror(const metadata::MetadataImage& image,
+                                             const std::string& mirror,
+                                             const coordinator::GroupOffsets::ByTopic& stored) {
+    std::vector<LocalOffset> found;
+    for (const auto& [name, partitions] : stored) {
+        const metadata::TopicPtr topic = image.topic(name);
+        if (!topic || metadata::MirroredTopic(image, name).mirror != mirror) continue;
+        const WallTime since = adoption_time(image, *topic);
+        for (const auto& [index, one] : partitions) {
+            if (one.offset >= 0 && !one.is_of_other_topic(topic->id))
+                found.push_back({{topic->id, PartitionIndex{index}},
+                                 Offset{one.offset},
+                                 one.is_mirrored || one.committed_at < since});
+        }
+    }
+    return found;
+}
+
 }  // namespace
 
 Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group) {
     const metadata::ImagePtr image = metadata_.image_pointer();
-    const metadata::TopicPtr offsets = image->topic(kGroupTopic);
-    if (!offsets)
-        co_return fail(ErrorCode::not_coordinator, "__consumer_offsets does not exist yet");
-    const PartitionKey key{
-        offsets->id,
-        coordinator::partition_of(group.id, static_cast<int32_t>(offsets->partitions.size()))};
+    CO_TRY(const PartitionKey key, offsets_partition(*image, group.id));
     if (const ShardIndex owner = router().owner_of(key); owner != runtime().shard()) {
         auto work = [&group](GroupCoordinators& there) { return there.commit_mirrored(group); };
         co_return co_await on(owner, work);
@@ -124,7 +159,7 @@ Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group
         protocol::OffsetCommitRequest all = request;
         std::vector<WallTime> times = adopted_at;
         if (is_complete) add_stale_commits(*image, groups.offsets(), all, times);
-        groups.commit_mirrored(ticket, all, times, step);
+        groups.commit_mirrored(ticket, all, times, /*ignores_members=*/false, step);
     };
     CO_TRY(const ErrorCode code,
            co_await ask<ErrorCode>(key, coordinator::Ticket{router().next_ticket()},
@@ -132,6 +167,57 @@ Task<Result<bool>> GroupCoordinators::commit_mirrored(const MirroredGroup& group
     if (code != ErrorCode::none && code != ErrorCode::non_empty_group)
         co_return fail(code, std::string(name_of(code)));
     co_return code == ErrorCode::non_empty_group;
+}
+
+Task<Result<std::vector<LocalOffset>>> GroupCoordinators::read_local(const std::string& mirror,
+                                                                     const MirroredGroup& group) {
+    const metadata::ImagePtr image = metadata_.image_pointer();
+    CO_TRY(const PartitionKey key, offsets_partition(*image, group.id));
+    if (const ShardIndex owner = router().owner_of(key); owner != runtime().shard()) {
+        auto work = [&](GroupCoordinators& there) { return there.read_local(mirror, group); };
+        co_return co_await on(owner, work);
+    }
+    if (group.is_share) co_return co_await share_start_offsets(share_state(), group);
+    const coordinator::Groups* const groups = co_await readable(key);
+    if (groups == nullptr)
+        co_return fail(ErrorCode::not_coordinator, "its coordinator has not loaded it yet");
+    const auto* const stored = groups->offsets().of(group.id);
+    if (stored == nullptr) co_return std::vector<LocalOffset>();
+    co_return committed_in_mirror(*image, mirror, *stored);
+}
+
+Task<Status> GroupCoordinators::raise_mirrored(const MirroredGroup& group) {
+    const metadata::ImagePtr image = metadata_.image_pointer();
+    CO_TRY(const PartitionKey key, offsets_partition(*image, group.id));
+    if (const ShardIndex owner = router().owner_of(key); owner != runtime().shard()) {
+        auto work = [&group](GroupCoordinators& there) { return there.raise_mirrored(group); };
+        co_return co_await on(owner, work);
+    }
+    auto decide = [group, image](coordinator::Groups& groups, coordinator::Ticket ticket,
+                                 coordinator::Turn step) {
+        protocol::OffsetCommitRequest request;
+        request.group_id = group.id;
+        std::vector<WallTime> adopted_at;
+        for (const MirroredOffset& one : group.offsets) {
+            const metadata::TopicPtr topic = image->topic(one.partition.topic_id);
+            if (!topic) continue;
+            const int32_t index = one.partition.index.value();
+            const auto* old = groups.offsets().find(group.id, topic->name, index);
+            if (old != nullptr && old->is_of_other_topic(topic->id)) old = nullptr;
+            if (old != nullptr && old->offset >= one.offset.value()) continue;
+            const std::string metadata = old != nullptr ? old->metadata : "";
+            request.topics.push_back(
+                {topic->name, topic->id, {{index, one.offset.value(), -1, metadata}}});
+            adopted_at.push_back(adoption_time(*image, *topic));
+        }
+        groups.commit_mirrored(ticket, request, adopted_at, /*ignores_members=*/true, step);
+    };
+    CO_TRY(const ErrorCode code,
+           co_await ask<ErrorCode>(key, coordinator::Ticket{router().next_ticket()},
+                                   std::move(decide)));
+    if (code != ErrorCode::none && code != ErrorCode::non_empty_group)
+        co_return fail(code, std::string(name_of(code)));
+    co_return Status();
 }
 
 }  // namespace ottla::broker

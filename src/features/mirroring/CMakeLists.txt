@@ -3,7 +3,7 @@ ottla_module(mirroring PROTOCOL COLD
     UNIT copy/batch_rules.cc copy/comparison.cc copy/partition_copy.cc
     UNIT copy/copier.cc copy/fetcher.cc mirroring.cc
     UNIT sync/group_sync.cc sync/plan.cc sync/switchover.cc sync/syncer.cc sync/topic_sync.cc
-    UNIT findings/findings.cc findings/summary.cc findings/view.cc sync/schema_import.cc
-        sync/source_registry.cc
-    UNIT commands/commands.cc commands/report.cc commands/setup.cc commands/source_check.cc
-        commands/wanted_definition.cc)
+    UNIT findings/findings.cc findings/group_findings.cc findings/summary.cc findings/view.cc
+        sync/schema_import.cc sync/source_registry.cc
+    UNIT commands/commands.cc commands/failover_offsets.cc commands/report.cc commands/setup.cc
+        commands/source_check.cc commands/wanted_definition.cc)

@@ -59,9 +59,14 @@ Task<Result<Buffer>> Destination::call(broker::BrokerLinks& links,
     co_return result.body;
 }
 
+int8_t Destination::request_version() const {
+    return metadata::first_node_below(image(), kCompleteGroupsLevel) == kNoBroker ? 1 : 0;
+}
+
 Task<Survey> Destination::survey(std::string mirror, Duration timeout) {
     const Instant began = now();
-    const Buffer request = encode_message(SurveyRequest{std::move(mirror), image().end}, began);
+    const Buffer request =
+        encode_message(SurveyRequest{std::move(mirror), image().end}, began, request_version());
     std::vector<Task<Result<Buffer>>> calls;
     for (const metadata::Broker* const broker : image().live_brokers())
         calls.push_back(call(surveys_, broker->id, kSurveyCall, request, timeout));
@@ -91,9 +96,11 @@ Task<Status> Destination::check_configured(std::string mirror) {
     co_return Status();
 }
 
-Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordinator,
-                                                                 CommitRequest request) {
-    if (syncing_broker(image()) != services_.node.id)
+Task<Result<std::vector<CommitResult>>> Destination::call_coordinator(BrokerId coordinator,
+                                                                      std::string_view name,
+                                                                      CommitRequest request,
+                                                                      Duration timeout) {
+    if (name == kCommitCall && syncing_broker(image()) != services_.node.id)
         co_return fail(ErrorCode::not_coordinator, "another broker has taken over the mirror");
     if (coordinator == kNoBroker)
         co_return fail(ErrorCode::coordinator_not_available,
@@ -101,10 +108,9 @@ Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordi
     request.metadata_end = image().end;
     request.sequence = ++sequence_;
     const size_t count = request.groups.size();
-    const bool is_upgraded = metadata::first_node_below(image(), kCompleteGroupsLevel) == kNoBroker;
-    Buffer params = encode_message(std::move(request), now(), is_upgraded ? 1 : 0);
-    CO_TRY(const Buffer response, co_await call(commits_, coordinator, kCommitCall,
-                                                std::move(params), std::chrono::seconds(15)));
+    Buffer params = encode_message(std::move(request), now(), request_version());
+    CO_TRY(const Buffer response,
+           co_await call(commits_, coordinator, name, std::move(params), timeout));
     CO_TRY(auto results, decode_message<std::vector<CommitResult>>(response, now()));
     if (results.size() != count)
         co_return fail(ErrorCode::malformed,
@@ -114,6 +120,31 @@ Task<Result<std::vector<CommitResult>>> Destination::send_commit(BrokerId coordi
 
 Task<std::map<std::string, CommitResult>> Destination::commit(
     std::string mirror, std::vector<broker::MirroredGroup> groups) {
+    return call_coordinators(kCommitCall, std::move(mirror), std::move(groups),
+                             std::chrono::seconds(15));
+}
+
+Task<std::map<std::string, CommitResult>> Destination::read_offsets(
+    std::string mirror, std::vector<broker::MirroredGroup> groups, Duration timeout) {
+    if (image().topic(broker::kGroupTopic))
+        co_return co_await call_coordinators(kReadOffsetsCall, std::move(mirror), std::move(groups),
+                                             timeout);
+    std::map<std::string, CommitResult> none;
+    for (const broker::MirroredGroup& group : groups) none.try_emplace(group.id);
+    co_return none;
+}
+
+Task<std::map<std::string, CommitResult>> Destination::raise_offsets(
+    std::string mirror, std::vector<broker::MirroredGroup> groups) {
+    return call_coordinators(kRaiseOffsetsCall, std::move(mirror), std::move(groups),
+                             std::chrono::seconds(5));
+}
+
+Task<std::map<std::string, CommitResult>> Destination::call_coordinators(
+    std::string_view name,
+    std::string mirror,
+    std::vector<broker::MirroredGroup> groups,
+    Duration timeout) {
     constexpr size_t kGroupsPerRequest = 200;
     const std::vector<std::string> needed{std::string(broker::kGroupTopic)};
     if (!groups.empty() && !image().topic(needed.front())) {
@@ -135,11 +166,14 @@ Task<std::map<std::string, CommitResult>> Destination::commit(
     for (const auto& [coordinator, own] : requests) {
         Result<std::vector<CommitResult>> sent = std::vector<CommitResult>();
         for (const CommitRequest& request : own) {
-            if (sent) sent = co_await send_commit(coordinator, request);
+            if (sent) sent = co_await call_coordinator(coordinator, name, request, timeout);
             for (size_t i = 0; i < request.groups.size(); ++i)
                 results[request.groups[i].id] =
                     sent ? (*sent)[i]
-                         : CommitResult{false, "failed to commit: " + sent.error().detail};
+                         : CommitResult{.error = "the request to its coordinator failed: " +
+                                                 sent.error().detail,
+                                        .is_unsupported =
+                                            sent.error().code == ErrorCode::unsupported_version};
         }
     }
     co_return results;

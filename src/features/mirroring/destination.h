@@ -55,6 +55,11 @@ public:
     /// A result for each group.
     Task<std::map<std::string, CommitResult>> commit(std::string mirror,
                                                      std::vector<broker::MirroredGroup> groups);
+    /// Likewise, for MirroredOffsets::read_local and raise_mirrored. Any broker may call them.
+    Task<std::map<std::string, CommitResult>> read_offsets(
+        std::string mirror, std::vector<broker::MirroredGroup> groups, Duration timeout);
+    Task<std::map<std::string, CommitResult>> raise_offsets(
+        std::string mirror, std::vector<broker::MirroredGroup> groups);
 
     void abort_fenced();
     Task<> close();
@@ -65,8 +70,16 @@ private:
                               std::string_view name,
                               Buffer params,
                               Duration timeout);
-    Task<Result<std::vector<CommitResult>>> send_commit(BrokerId coordinator,
-                                                        CommitRequest request);
+    Task<std::map<std::string, CommitResult>> call_coordinators(
+        std::string_view name,
+        std::string mirror,
+        std::vector<broker::MirroredGroup> groups,
+        Duration timeout);
+    Task<Result<std::vector<CommitResult>>> call_coordinator(BrokerId coordinator,
+                                                             std::string_view name,
+                                                             CommitRequest request,
+                                                             Duration timeout);
+    [[nodiscard]] int8_t request_version() const;
 
     const broker::Services& services_;
     const broker::NodeView& node_;

@@ -8,21 +8,29 @@
 namespace ottla::mirroring {
 namespace {
 
-constexpr int8_t kMaxMessageVersion = 1;
+constexpr int8_t kMaxMessageVersion = 2;
 constexpr auto kCompact = protocol::Lengths::compact;
 
 void fields(auto& io, PartitionKey& m) { io(m.topic_id, m.index); }
-void fields(auto& io, SurveyRequest& m) { io(m.mirror, m.metadata_end); }
+void fields(auto& io, SurveyRequest& m) {
+    io(m.mirror, m.metadata_end);
+    m.version = io.version;
+}
+void fields(auto& io, broker::LocalOffset& m) { io(m.partition, m.offset, m.is_mirrored); }
 void fields(auto& io, broker::MirroredOffset& m) { io(m.partition, m.offset, m.metadata); }
 void fields(auto& io, broker::MirroredGroup& m) {
     io(m.id, m.is_share, m.offsets);
     if (io.version >= 1) io(m.is_complete);
 }
 void fields(auto& io, CommitRequest& m) { io(m.mirror, m.metadata_end, m.sequence, m.groups); }
-void fields(auto& io, CommitResult& m) { io(m.has_moved, m.error); }
+void fields(auto& io, CommitResult& m) {
+    io(m.has_moved, m.error);
+    if (io.version >= kLocalOffsetsVersion) io(m.offsets);
+}
 void fields(auto& io, PartitionStatus& m) {
     io(m.key, m.epoch, m.epoch_start, m.high_watermark, m.reached, m.source_end, m.current_at,
        m.confirmed_at, m.complete_at, m.missed, m.is_stopped, m.reason, m.only_at_source);
+    if (io.version >= 1) io(m.log_start);
 }
 
 struct FieldWriter {

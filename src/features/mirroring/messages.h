@@ -18,6 +18,10 @@ using broker::PartitionKey;
 
 inline constexpr std::string_view kSurveyCall = "MirrorSurvey";
 inline constexpr std::string_view kCommitCall = "MirrorCommit";
+/// Both take a CommitRequest, and respond with a vector of CommitResult of version 2. The first reads the groups'
+/// offsets here, and the second raises them. Brokers of 0.5.0 know neither.
+inline constexpr std::string_view kReadOffsetsCall = "MirrorReadOffsets";
+inline constexpr std::string_view kRaiseOffsetsCall = "MirrorRaiseOffsets";
 /// Fails unless the broker's configuration has the source of the mirror that it names.
 inline constexpr std::string_view kConfiguredCall = "MirrorConfigured";
 /// A command that another broker passes on to the one that runs the periodic work.
@@ -48,6 +52,8 @@ struct PartitionStatus {
     std::string reason;
     /// How many offsets the source has before the local log start.
     int64_t only_at_source = 0;
+    /// Since version 1. A broker of 0.5.0 does not report it.
+    Offset log_start = kNoOffset;
 
     /// A copy that is current is confirmed only with each poll, which is not shown as lag.
     [[nodiscard]] int64_t lag_seconds(Instant now) const {
@@ -64,6 +70,8 @@ struct SurveyRequest {
     std::string mirror;
     /// The receiver first waits for this metadata.
     Offset metadata_end;
+    /// That of the request, which the response has too.
+    int8_t version = 0;
 };
 
 /// The response is a vector of CommitResult.
@@ -78,7 +86,12 @@ struct CommitRequest {
 struct CommitResult {
     bool has_moved = false;
     std::string error;
+    /// Since version 2.
+    std::vector<broker::LocalOffset> offsets{};
+    /// The call to the coordinator has failed, because that is too old to know it. It is not sent.
+    bool is_unsupported = false;
 };
+inline constexpr int8_t kLocalOffsetsVersion = 2;
 
 /// Of ottla.version: the node reads messages of version 1, which adds MirroredGroup::is_complete.
 inline constexpr int16_t kCompleteGroupsLevel = 4;

@@ -85,7 +85,8 @@ public:
                  .is_same(image.topics);
         if (has_configs) read_definitions(image, names);
         reconcile(copiers_, true, limits_);
-        reconcile(syncers_, is_serving_ && syncing_broker(image) == services_.node.id, registry_);
+        reconcile(syncers_, is_serving_ && syncing_broker(image) == services_.node.id, registry_,
+                  syncers_);
         if (has_configs || has_topics) rescan();
         if (is_serving_ && !std::exchange(is_measuring_, true)) background_.spawn(measure());
     }
@@ -98,7 +99,7 @@ public:
     Task<> resign() override {
         background_.stop();
         reconcile(copiers_, false, limits_);
-        reconcile(syncers_, false, registry_);
+        reconcile(syncers_, false, registry_, syncers_);
         co_return;
     }
 
@@ -151,10 +152,10 @@ private:
     }
 
     /// One worker for each mirror, or none.
-    template <class Worker, class Argument>
+    template <class Worker, class... Arguments>
     void reconcile(std::map<std::string, std::shared_ptr<Worker>>& workers,
                    bool are_wanted,
-                   Argument& argument) {
+                   Arguments&... arguments) {
         std::erase_if(workers, [&](const auto& one) {
             const auto mirror = mirrors_.find(one.first);
             if (are_wanted && mirror != mirrors_.end() &&
@@ -167,7 +168,7 @@ private:
         for (const auto& [name, mirror] : mirrors_) {
             std::shared_ptr<Worker>& worker = workers[name];
             if (!worker) {
-                worker = std::make_shared<Worker>(destination_, mirror, argument);
+                worker = std::make_shared<Worker>(destination_, mirror, arguments...);
                 worker->start();
             }
             if (worker->definition().values != mirror.values) worker->update(mirror);
@@ -179,7 +180,9 @@ private:
         if (!inside || background_.is_stopped())
             co_return fail(ErrorCode::broker_not_available, "this broker is stopping");
         if (call.name == kSurveyCall) co_return co_await survey(call.params);
-        if (call.name == kCommitCall) co_return co_await commit(call.params);
+        if (call.name == kCommitCall || call.name == kReadOffsetsCall ||
+            call.name == kRaiseOffsetsCall)
+            co_return co_await serve_groups(call.name, call.params);
         if (call.name == kConfiguredCall) co_return check_configured(call.params.text());
         co_return co_await commands_.serve(std::move(call));
     }
@@ -197,7 +200,7 @@ private:
             auto work = [&](Mirroring& there) { return there.survey_shard(request, statuses); };
             CO_TRY_STATUS(co_await on(ShardIndex{shard}, work));
         }
-        co_return encode_message(std::move(statuses), runtime().now());
+        co_return encode_message(std::move(statuses), runtime().now(), request.version);
     }
 
     Task<Status> survey_shard(const SurveyRequest& request, std::vector<PartitionStatus>& into) {
@@ -212,6 +215,7 @@ private:
                 into.push_back({key, partition.leadership().epoch,
                                 partition.replicas().epoch_start(), partition.high_watermark(),
                                 partition.high_watermark(), kNoOffset, runtime().now()});
+                into.back().log_start = partition.log().log_start();
                 if (copiers_.contains(request.mirror))
                     copiers_.at(request.mirror)->report(partition, into.back());
             }
@@ -229,7 +233,7 @@ private:
                 MirroredTopic(destination_.image(), partition.log_name().topic).mirror == mirror);
     }
 
-    Task<Result<Buffer>> commit(const Buffer& params) {
+    Task<Result<Buffer>> serve_groups(std::string_view name, const Buffer& params) {
         constexpr size_t kConcurrentCommits = 32;
         CO_TRY(const auto request, decode_message<CommitRequest>(params, runtime().now()));
         // A coordinator drops the offsets of topics that it does not know as mirrored.
@@ -241,9 +245,31 @@ private:
             CO_TRY_STATUS(co_await on(ShardIndex{shard}, work));
         }
         std::vector<CommitResult> results(request.groups.size());
-        auto each = [&](size_t i) { return commit_group(request, request.groups[i], results[i]); };
+        auto each = [&](size_t i) {
+            const broker::MirroredGroup& group = request.groups[i];
+            if (name == kReadOffsetsCall)
+                return read_group_offsets(request.mirror, group, results[i]);
+            if (name == kRaiseOffsetsCall) return raise_group(group, results[i]);
+            return commit_group(request, group, results[i]);
+        };
         CO_TRY_STATUS(co_await fan_out(runtime(), results.size(), kConcurrentCommits, each));
-        co_return encode_message(std::move(results), runtime().now());
+        co_return encode_message(std::move(results), runtime().now(),
+                                 name == kCommitCall ? int8_t{0} : kLocalOffsetsVersion);
+    }
+
+    Task<Status> read_group_offsets(const std::string& mirror,
+                                    const broker::MirroredGroup& group,
+                                    CommitResult& result) {
+        auto found = co_await offsets_.read_local(mirror, group);
+        if (found) result.offsets = *std::move(found);
+        if (!found) result.error = "failed to read its offsets here: " + found.error().detail;
+        co_return Status();
+    }
+
+    Task<Status> raise_group(const broker::MirroredGroup& group, CommitResult& result) {
+        const Status raised = co_await offsets_.raise_mirrored(group);
+        if (!raised) result.error = "failed to commit: " + raised.error().detail;
+        co_return Status();
     }
 
     Task<Status> commit_group(const CommitRequest& request,
@@ -333,8 +359,9 @@ MirroringFeature make_mirroring(server::Frontend& frontend,
                                 web::ForwardedCalls& forwarded,
                                 const broker::NodeView& node) {
     auto feature = std::make_unique<Mirroring>(frontend, offsets, registry, node);
-    for (const std::string_view name : {client::kDescribeMirrors, client::kAlterMirrors,
-                                        kSurveyCall, kCommitCall, kConfiguredCall, kCommandCall})
+    for (const std::string_view name :
+         {client::kDescribeMirrors, client::kAlterMirrors, kSurveyCall, kCommitCall,
+          kReadOffsetsCall, kRaiseOffsetsCall, kConfiguredCall, kCommandCall})
         forwarded.add(name, *feature);
     const broker::MirrorReporter& reporter = *feature;
     return {std::move(feature), reporter};

@@ -171,6 +171,7 @@ void Groups::commit(Ticket ticket,
 void Groups::commit_mirrored(Ticket ticket,
                              const protocol::OffsetCommitRequest& request,
                              const std::vector<WallTime>& adopted_at,
+                             bool ignores_members,
                              Turn step) {
     const std::string& group = request.group_id;
     const Committer nobody{group, request.member_id, request.group_instance_id, -1};
@@ -182,7 +183,7 @@ void Groups::commit_mirrored(Ticket ticket,
     Write write{.atomic = false};
     for (size_t i = 0; i < request.topics.size(); ++i) {
         const auto& topic = request.topics[i];
-        if (has_members && type_of(group).reads_topic(group, topic.name)) {
+        if (has_members && !ignores_members && type_of(group).reads_topic(group, topic.name)) {
             code = ErrorCode::non_empty_group;
             continue;
         }

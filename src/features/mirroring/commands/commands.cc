@@ -11,6 +11,7 @@
 #include "base/uuid.h"
 #include "client/retry.h"
 #include "config/node_facts.h"
+#include "features/mirroring/commands/failover_offsets.h"
 #include "features/mirroring/commands/setup.h"
 #include "features/mirroring/commands/wanted_definition.h"
 #include "ottla/log.h"
@@ -58,11 +59,30 @@ void show_as_promoted(MirrorView& before, const MirrorView& after) {
             const PartitionView* const now = promoted[row.key];
             row.state = "promoted";
             row.missed = 0;
+            row.is_stalled = false;
             row.problem = now != nullptr && now->may_differ ? now->problem : "";
             if (now == nullptr || now->log_end < 0)
                 row.problem = "its leader here does not respond";
         }
     }
+}
+
+void report_raised(const RaisedGroups& outcome, Report& report) {
+    if (!outcome.status)
+        return report.set_obstacle(
+            "the topics are promoted, but a group whose offset is below the log start would skip "
+            "records, so repeat this command before its consumers start: " +
+            outcome.status.error().detail);
+    if (!outcome.raised.empty())
+        report.note(
+            "these groups had an offset below the log start, or none, and now resume at the log "
+            "start there: " +
+            some_of(outcome.raised));
+    if (!outcome.unsupported.empty())
+        report.note(
+            "the coordinators of these groups run an older release, so reset any of their offsets "
+            "that is below the log start with `ottla group reset-offsets`: " +
+            some_of(outcome.unsupported));
 }
 
 /// The options that give another mirror the same settings; empty if all are defaults.
@@ -391,14 +411,22 @@ Task<Status> Commands::fail_over(const Definition& mirror,
                                  const Command& command,
                                  const broker::ConsoleCall& call,
                                  Report& report) {
+    const Instant deadline = destination_.now() + std::min<Duration>(command.timeout, 10s);
     const std::optional<Findings> forwarded = co_await request_findings(command, call);
     const Survey before = co_await destination_.survey(mirror.name, 1s);
     CO_TRY(const Topics topics, named_topics(destination_.image(), command));
     Observation seen{Purpose::fail_over, names_in(command), before, sync_state(mirror.name)};
+    if (!forwarded) co_await read_local_offsets(destination_, mirror.name, seen.sync);
     Assessment found = co_await assess(destination_, mirror, seen);
-    report.add_findings(forwarded.value_or(found.findings), Report::kAllOfKind);
+    const Findings& findings = forwarded ? *forwarded : found.findings;
+    report.add_findings(findings, Report::kAllOfKind);
     if (command.executes) {
         CO_TRY(seen.survey, co_await switch_over(destination_, mirror, command, topics, before));
+        if (!destination_.services().node.faults.planted("mirror-keeps-deleted-offsets")) {
+            const RaisedGroups raised = co_await raise_to_log_starts(
+                destination_, mirror.name, topics, seen.survey, findings, deadline);
+            report_raised(raised, report);
+        }
         const Assessment after = co_await assess(destination_, mirror, std::move(seen));
         show_as_promoted(found.view, after.view);
         if (const int64_t down =

@@ -13,9 +13,6 @@
 
 namespace ottla::mirroring {
 
-/// By mirror. Empty unless this is the syncing broker.
-using Syncers = std::map<std::string, std::shared_ptr<Syncer>>;
-
 class Commands {
 public:
     Commands(server::Frontend& frontend,

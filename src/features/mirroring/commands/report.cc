@@ -13,7 +13,37 @@ void write_known(JsonWriter& out, std::string_view name, int64_t value) {
     out.key(name).raw(value < 0 ? "null" : std::to_string(value));
 }
 
-constexpr std::array<std::string_view, 4> kGroupStates{"waiting", "mirrored", "ahead", "moved"};
+/// That the copy had everything when the source last responded does not mean that it has no lag.
+int64_t shown_lag(const PartitionView& row) {
+    return row.is_stalled && row.lag == 0 ? -1 : row.lag;
+}
+
+/// Its state and its reason. It is `mirrored` only while it is known to have the source's offsets.
+std::pair<std::string_view, std::string> group_state(const SyncState& state,
+                                                     const GroupStatus& group) {
+    constexpr std::array<std::string_view, 4> kStates{"waiting", "mirrored", "ahead", "moved"};
+    const std::string_view name = kStates.at(static_cast<size_t>(group.state));
+    if (group.state == GroupStatus::State::ahead && group.error.empty())
+        return {name,
+                "some partition that is mirrored from this source is paused, stopped or behind"};
+    if (group.state != GroupStatus::State::mirrored) return {name, group.error};
+    if (group.is_unread || state.problems.contains(kTheSource))
+        return {"unknown", "its offsets at the source cannot be read"};
+    std::string reason = group.error;
+    for (const auto& [key, offset] : *group.at_source) {
+        const Offset ours = position_in(*group.stored, key);
+        if (ours == offset) continue;
+        const auto end = state.source_ends.find(key);
+        if (end == state.source_ends.end() || ours != end->second || ours > offset)
+            return {"waiting",
+                    group.error.empty()
+                        ? "it has newer offsets at the source, which wait for their records"
+                        : group.error};
+        reason =
+            "an offset at the source is beyond the end of its partition, so it has that end here";
+    }
+    return {name, reason};
+}
 
 }  // namespace
 
@@ -40,7 +70,8 @@ void Report::add_partitions(const MirrorView& view) {
             out_.key("partition").number(row.key.index.value());
             write_known(out_, "source_end", row.source_end);
             write_known(out_, "log_end", row.log_end);
-            write_known(out_, "lag", row.lag);
+            write_known(out_, "lag", shown_lag(row));
+            out_.key("stalled").flag(row.is_stalled);
             write_known(out_, "lag_seconds", row.lag_seconds);
             out_.key("state").text(row.state).key("reason").text(row.reason()).close('}');
         }
@@ -92,15 +123,12 @@ void Report::add_groups(const SyncState& state, Instant now) {
     for (const auto& [id, group] : state.groups) {
         out_.open('{').key("group").text(id).key("type").text(group.is_share ? "share"
                                                                              : "consumer");
-        out_.key("state").text(kGroupStates.at(static_cast<size_t>(group.state)));
+        const auto [name, reason] = group_state(state, group);
+        out_.key("state").text(name);
         out_.key("partitions").number(group.at_source->size());
         write_known(out_, "age_seconds",
                     group.read_at ? (now - *group.read_at) / std::chrono::seconds(1) : -1);
-        const bool is_ahead = group.state == GroupStatus::State::ahead && group.error.empty();
-        out_.key("reason")
-            .text(is_ahead ? "some partition of the mirror is paused, stopped or behind"
-                           : group.error)
-            .close('}');
+        out_.key("reason").text(reason).close('}');
     }
     out_.close(']');
 }
@@ -110,12 +138,15 @@ void Report::add_mirror(const Definition& mirror, const MirrorView& view) {
     int64_t lag = 0;
     int64_t lag_seconds = -1;
     bool is_unknown = false;
+    std::string reason;
     for (const TopicView& topic : view.topics) {
         for (const PartitionView& row : topic.partitions) {
             ++states[row.state];
-            lag = lag < 0 || row.lag < 0 ? -1 : std::min(lag + row.lag, INT64_MAX / 2);
+            lag = lag < 0 || shown_lag(row) < 0 ? -1 : std::min(lag + row.lag, INT64_MAX / 2);
             lag_seconds = std::max(lag_seconds, row.lag_seconds);
             is_unknown = is_unknown || (row.state == "mirroring" && row.lag_seconds < 0);
+            if (row.is_stalled && reason.empty() && !is_vendor_topic(topic.name))
+                reason = fmt::format("{}-{}: {}", topic.name, row.key.index.value(), row.problem);
         }
     }
     mirrors_.open('{').key("mirror").text(mirror.name).key("source").text(mirror.source_text());
@@ -125,6 +156,13 @@ void Report::add_mirror(const Definition& mirror, const MirrorView& view) {
         mirrors_.key(state).number(states[state]);
         if (states[state] > 0) overall = state;
     }
+    if (const auto source = view.sync.problems.find(kTheSource);
+        source != view.sync.problems.end() && view.topics.empty()) {
+        reason = source->second.text;
+        lag = -1;
+    }
+    if (overall == "mirroring" && !reason.empty()) overall = "stalled";
+    mirrors_.key("reason").text(reason);
     write_known(mirrors_, "lag", lag);
     write_known(mirrors_, "lag_seconds", is_unknown ? -1 : lag_seconds);
     mirrors_.key("state")

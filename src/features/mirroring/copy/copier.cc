@@ -238,8 +238,9 @@ Result<Fetcher::Target> Copier::route(LedPartition& led, replication::Partition&
     if (waits_for_uploads(partition))
         return waiting(
             "waiting for uploads to the remote store, because the disk is over 80% full");
-    return Fetcher::Target{cluster_.brokers.at(leader->id), led.copy.is_catching_up(),
-                           !topic->id.is_zero()};
+    const bool is_for_backlog = led.copy.is_catching_up();
+    return Fetcher::Target{cluster_.brokers.at(leader->id), is_for_backlog, !topic->id.is_zero(),
+                           is_for_backlog && !led.has_transactions};
 }
 
 Task<Status> Copier::assign(LedPartitionPtr led) {
@@ -305,14 +306,14 @@ Task<> Copier::find_remote_last(LedPartitionPtr led, LocalLog log) {
 
 Task<Result<storage::CommittedSlice>> Copier::read_remote(const LedPartition& led,
                                                           storage::Wanted wanted) {
-    while (true) {
+    for (Backoff backoff(destination_.runtime(), {2ms, 20ms});;) {
         replication::Partition* const partition = led.find(services_);
         if (partition == nullptr || partition->remote_tier() == nullptr ||
             wanted.from < partition->log().log_start() || background_.is_stopped())
             co_return fail(ErrorCode::cancelled, "the log has changed");
         auto slice = partition->remote_tier()->read(*partition, wanted, true);
         if (slice || slice.error().code != ErrorCode::would_block) co_return slice;
-        CO_TRY_STATUS(co_await background_.sleep_for(20ms));
+        CO_TRY_STATUS(co_await background_.sleep_for(backoff.next()));
     }
 }
 

@@ -32,6 +32,14 @@ constexpr uint64_t kEmptyResponsesBeforeProblem = 9;
 /// A partition that joins a fetcher has to wait for the request in progress.
 Duration usual_wait(const Fetcher::Target& target) { return target.is_for_backlog ? 100ms : 500ms; }
 
+bool has_transactional_batch(const Fetched& fetched) {
+    const Buffer bytes = fetched.records ? fetched.records->flatten() : Buffer();
+    for (BatchCursor cursor(bytes.span()); cursor.next() == BatchStep::batch;) {
+        if (cursor.batch().is_transactional()) return true;
+    }
+    return false;
+}
+
 template <class Item>
 void rotate_by(std::vector<Item>& items, uint64_t count) {
     if (!items.empty())
@@ -155,8 +163,10 @@ protocol::FetchRequest Fetcher::next_request() {
     if (mirror_.max_bytes_per_second > 0)
         response_bytes_ = std::min(response_bytes_, mirror_.max_bytes_per_second / 4);
     response_bytes_ = std::clamp<int64_t>(response_bytes_, kMinResponseBytes, kMaxResponseBytes);
-    auto request = client::fetch_request(
-        {client::Isolation::read_committed, max_wait_, 1, static_cast<int32_t>(response_bytes_)});
+    auto request =
+        client::fetch_request({target_.reads_uncommitted ? client::Isolation::read_uncommitted
+                                                         : client::Isolation::read_committed,
+                               max_wait_, 1, static_cast<int32_t>(response_bytes_)});
     session_.fill_request(request, kMaxResponseBytes);
     // A source without sessions serves the partitions in the order of each request.
     rotate_by(request.topics, runtime_.random());
@@ -248,6 +258,10 @@ Task<> Fetcher::take(PartitionKey key, const Fetched& fetched, Instant sent) {
     const auto member = members_.find(key);
     if (member == members_.end() || session_.requested(key) == nullptr) co_return;
     const LedPartitionPtr led = member->second;
+    if (target_.reads_uncommitted && has_transactional_batch(fetched)) {
+        led->has_transactions = has_progress_ = true;
+        co_return remove(*led);
+    }
     const Offset before = led->copy.fetch_offset();
     led->is_appending = true;
     const Status appended = co_await append(*led, fetched, sent);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fetcher: one connection and fetch session with a broker of the source, as a read_committed
+// Fetcher: one connection and fetch session with a broker of the source, as a
 // consumer. It appends like a producer, so it waits for the journal and uses no reserve. A partition
 // that fails leaves it. It ends with its connection, or when it has been idle for a while.
 //
 // Invariant: a partition is copied only on a connection that was open when its comparison ended, so a
-// restart of the source cannot go unnoticed.
+// restart of the source cannot go unnoticed. A batch of a transaction is taken only from a read_committed fetch.
 #pragma once
 
 #include <map>
@@ -26,6 +26,9 @@ public:
         /// Old records may come from a disk or a remote store, and must not delay new ones.
         bool is_for_backlog = false;
         bool has_topic_ids = false;
+        /// For a read_committed fetch from its remote store, a source may search all later segments for aborted
+        /// transactions. Amazon MSK therefore advises against it for topics without transactions.
+        bool reads_uncommitted = false;
         auto operator<=>(const Target&) const = default;
     };
 

@@ -42,6 +42,9 @@ struct LedPartition {
     /// The source has another topic of its name.
     bool is_replaced = false;
 
+    /// A response has had a batch of a transaction.
+    bool has_transactions = false;
+
     Fetcher* fetcher = nullptr;
     SourceLeader source{};
     bool is_appending = false;

@@ -10,7 +10,7 @@
 
 #include "base/iso_time.h"
 #include "base/printable.h"
-#include "features/mirroring/source_state.h"
+#include "features/mirroring/findings/group_findings.h"
 #include "metadata/extensions.h"
 
 namespace ottla::mirroring {
@@ -28,9 +28,7 @@ class Finder {
 public:
     explicit Finder(const MirrorView& view) : view_(view), sync_(view.sync) {
         for (const TopicView& topic : view.topics) {
-            if (topic.state == MirrorState::promoted) continue;
-            copied_[topic.id] = &topic;
-            keeps_copies_ = keeps_copies_ || !is_for(Purpose::promote) || !topic.is_named;
+            if (topic.state != MirrorState::promoted) copied_[topic.id] = &topic;
         }
     }
 
@@ -44,7 +42,7 @@ public:
                 kept_settings_.insert(std::move(name));
         }
         for (const PlannedTopic& topic : view_.planned) check_planned(topic);
-        for (const auto& [id, group] : sync_.groups) check_group(id, group);
+        std::ranges::move(find_group_differences(view_), std::back_inserter(found_));
         for (const LocalAcl& acl : view_.acls) check_acl(acl);
         check_uncompared_acls();
         for (const Difference& one : sync_.settings)
@@ -98,7 +96,7 @@ private:
                                topic.state != MirrorState::promoted;
         if (!topic.is_named && !is_needed) return;
         if (topic.state == MirrorState::promoted) return check_promoted(topic);
-        if (is_deleted_at_source(topic)) {
+        if (view_.is_deleted_at_source(topic)) {
             found_.push_back({Severity::note, "deleted_topic",
                               fmt::format("topic {} was deleted at the source, and its copy stays "
                                           "as it is",
@@ -122,14 +120,6 @@ private:
                            [](const PartitionView& one) {
                                return one.lag > 0 || one.may_differ ? ": " + one.problem : "";
                            });
-    }
-
-    /// A listing also omits what the source's user may not describe, but a request by name tells which it is.
-    [[nodiscard]] bool is_deleted_at_source(const TopicView& topic) const {
-        return sync_.topics_read_at && !sync_.source_topics.contains(topic.id) &&
-               std::ranges::all_of(topic.partitions, [](const PartitionView& one) {
-                   return one.problem == kNotAtSource && one.state != "stopped";
-               });
     }
 
     void check_progress(const TopicView& topic) {
@@ -295,93 +285,6 @@ private:
              topic.name});
     }
 
-    [[nodiscard]] const TopicView* copied(const PartitionKey& key) const {
-        const auto found = copied_.find(key.topic_id);
-        return found == copied_.end() ? nullptr : found->second;
-    }
-
-    void check_group(const std::string& id, const GroupStatus& group) {
-        const auto add = [&](Severity severity, const char* kind, std::string_view text,
-                             const char* cure = "") {
-            found_.push_back(
-                {severity, kind, fmt::format("group {} {}", in_quotes(id), text), cure, "", id});
-        };
-        const auto is_named = [&](const std::string& name) {
-            const auto topic = std::ranges::lower_bound(view_.topics, name, {}, &TopicView::name);
-            return topic != view_.topics.end() && topic->name == name && topic->is_named &&
-                   topic->state != MirrorState::promoted && !is_vendor_topic(name);
-        };
-        if (is_for(Purpose::promote) && std::ranges::any_of(group.unstable_topics, is_named))
-            add(Severity::lag, "group_in_transaction", "has an open transaction at the source");
-        const bool reads_copy = std::ranges::any_of(
-            *group.at_source, [&](const auto& one) { return copied(one.first) != nullptr; });
-        // Its output may be in any topic, also if its input has been promoted.
-        if (group.state == GroupStatus::State::ahead && keeps_copies_)
-            add(Severity::note, finding_kind::kGroupAhead,
-                "is ahead of the copied records, so after a failover it may skip input whose "
-                "output has not arrived",
-                "let all partitions of the mirror catch up, or reset the group after the failover");
-        // After a takeover, its offsets at the source are unknown until that responds.
-        if (group.state == GroupStatus::State::moved &&
-            (reads_copy || (group.at_source->empty() && !copied_.empty())))
-            return add(Severity::note, finding_kind::kGroupMoved,
-                       "has members or commits here, so not all its offsets are copied, and it "
-                       "repeats or skips what lies between them and the source's",
-                       is_for(Purpose::fail_over)
-                           ? "if that was a test, reset its offsets before it starts"
-                           : "if that was a test, stop it and run `ottla group delete` here while "
-                             "the source is reachable");
-        // Any group may write to the named topics, so it counts whichever topic it reads.
-        if (!reads_copy) return;
-        if (is_for(Purpose::promote)) {
-            if (const std::string input = missing_input(group); !input.empty())
-                add(Severity::loss, "group_beyond_copy", input,
-                    "wait for that copy, or put the group into groups.exclude");
-        } else if (const std::string lag = offset_lag(group); !lag.empty()) {
-            add(Severity::lag, "group_behind", lag);
-        }
-    }
-
-    /// For a group that has stopped, and so may be the application that moves with the named topics.
-    [[nodiscard]] std::string missing_input(const GroupStatus& group) const {
-        if (view_.now - group.changed_at < kStandstill) return {};
-        for (const auto& [key, offset] : *group.at_source) {
-            const TopicView* const topic = copied(key);
-            const auto index = static_cast<size_t>(key.index.value());
-            if (topic == nullptr || topic->is_named || is_vendor_topic(topic->name) ||
-                is_deleted_at_source(*topic) || index >= topic->partitions.size())
-                continue;
-            if (std::ranges::binary_search(*group.stored, std::pair(key, offset))) continue;
-            // These are the conditions under which an offset is not stored, or not in full.
-            const PartitionView& one = topic->partitions[index];
-            const bool is_same_log = view_.now - one.confirmed_at < kStandstill ||
-                                     (topic->state == MirrorState::paused && topic->has_source_id);
-            if (!is_same_log || one.state == "stopped" || one.log_end < 0 ||
-                one.log_end < std::min(offset.value(), one.source_end))
-                return fmt::format(
-                    "is at offset {} of {}-{}, whose copy is behind or not running, so if it "
-                    "writes to the promoted topics it repeats its output",
-                    offset.value(), topic->name, index);
-        }
-        return {};
-    }
-
-    [[nodiscard]] std::string offset_lag(const GroupStatus& group) const {
-        for (const auto& [key, offset] : *group.at_source) {
-            const TopicView* const topic = copied(key);
-            if (topic == nullptr) continue;
-            const auto stored = std::ranges::lower_bound(*group.stored, key, {},
-                                                         &GroupPositions::value_type::first);
-            const bool is_stored = stored != group.stored->end() && stored->first == key;
-            if (is_stored && stored->second == offset) continue;
-            return fmt::format("is at offset {} of {}-{} at the source, and {} here",
-                               offset.value(), topic->name, key.index.value(),
-                               is_stored ? fmt::format("at {}", stored->second.value())
-                                         : "at an older one or none");
-        }
-        return {};
-    }
-
     void check_acl(const LocalAcl& local) {
         const security::Acl& acl = local.acl;
         const bool denies_writes =
@@ -469,7 +372,8 @@ private:
                     "part");
         if (view_.copies_groups)
             add_unknown("unknown_offsets", "the source's group offsets", sync_.groups_read_at,
-                        "after a failover, consumers repeat what they have read since");
+                        "after a failover, consumers repeat what they have read since, as far as "
+                        "it is not deleted, and a newer group has no offsets");
         if (is_for(Purpose::fail_over))
             add_unknown("unknown_settings", "changes of the source's settings, ACLs and schemas",
                         sync_.topics_read_at, "a failover leaves them behind");
@@ -479,8 +383,6 @@ private:
     const SyncState& sync_;
     /// The topics that are not promoted.
     std::map<Uuid, const TopicView*> copied_;
-    /// Some topic can lack records: a promotion leaves it mirrored, or the command is no promotion.
-    bool keeps_copies_ = false;
     /// The value of topic.properties.exclude that keeps the records of all planned topics.
     std::set<std::string> kept_settings_;
     Findings found_;

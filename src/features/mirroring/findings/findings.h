@@ -3,8 +3,8 @@
 // in records, group offsets, settings, ACLs and schemas. Every command, the health check and the
 // console show this list, and `promote` and `--adopt` refuse by it.
 //
-// It does not cover users, quotas, the settings of brokers, or positions that are stored outside
-// the cluster.
+// It does not cover users, quotas, the settings of brokers, positions that are stored outside the
+// cluster, or the output of a group in topics that no mirror of this source copies.
 // pure
 #pragma once
 
@@ -38,6 +38,10 @@ namespace finding_kind {
 inline constexpr const char* kLateRecords = "late_records";
 inline constexpr const char* kGroupAhead = "group_ahead";
 inline constexpr const char* kGroupMoved = "group_moved";
+inline constexpr const char* kGroupBeforeStart = "group_before_start";
+inline constexpr const char* kGroupBeyondCopy = "group_beyond_copy";
+inline constexpr const char* kGroupNotCopied = "group_not_copied";
+inline constexpr const char* kGroupWithoutOffset = "group_without_offset";
 }  // namespace finding_kind
 
 struct Finding {

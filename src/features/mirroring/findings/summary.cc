@@ -26,7 +26,9 @@ Summary Summary::of(const MirrorView& view, const Findings& findings) {
     std::map<std::string_view, size_t> counts;
     for (const Finding& one : findings) {
         if (one.severity == Severity::loss) ++made.losses;
-        if (one.kind == finding_kind::kGroupAhead || one.kind == finding_kind::kGroupMoved)
+        // Another mirror of the source counts its own groups.
+        if ((one.kind == finding_kind::kGroupAhead || one.kind == finding_kind::kGroupMoved) &&
+            view.sync.groups.contains(one.group))
             ++made.groups;
         if (one.severity == Severity::lag && !is_late) continue;
         if (++counts[one.kind] > kMaxOfKind) {

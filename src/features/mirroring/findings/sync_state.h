@@ -35,14 +35,26 @@ struct Retention {
 /// Sorted by partition.
 using GroupPositions = std::vector<std::pair<PartitionKey, Offset>>;
 
+/// kNoOffset if there is none.
+Offset position_in(const GroupPositions& positions, const PartitionKey& key);
+
 struct GroupStatus {
     enum class State : uint8_t { waiting, mirrored, ahead, moved };
+
+    /// Takes `stored` from the group's coordinator here.
+    void set_local(const std::vector<broker::LocalOffset>& offsets);
 
     bool is_share = false;
     State state = State::waiting;
     /// Its offsets in the topics that are not promoted. They are shared, so that the state is cheap to copy.
     std::shared_ptr<const GroupPositions> at_source = std::make_shared<GroupPositions>();
     std::shared_ptr<const GroupPositions> stored = at_source;
+    /// `stored` is all that the coordinator has, and not only what the mirror last sent to it.
+    bool is_stored_exact = false;
+    /// Those of `stored` that a client has committed here. Sorted.
+    std::vector<PartitionKey> committed_here;
+    /// The last reading of the source's offsets has failed for this group.
+    bool is_unread = false;
     /// When its offsets at the source were last seen to change.
     Instant changed_at = kLongAgo;
     /// When the offsets that are stored here were read.
@@ -71,6 +83,9 @@ struct Problem {
     std::string text;
     Blocks blocks = Blocks::nothing;
 };
+
+/// The subject of the problem that a whole round has failed.
+inline constexpr const char* kTheSource = "the source";
 
 struct SourceShape {
     size_t partitions = 0;

@@ -39,6 +39,19 @@ std::string_view stop_reason(const ConfigValues& entry) {
     return text_in(entry, entry.contains(key::kStopped) ? key::kStopped : key::kUnconfirmed);
 }
 
+void describe_stall(PartitionView& view, const PartitionStatus& status, Instant now) {
+    constexpr Duration kWithProblem = std::chrono::seconds(2);
+    constexpr Duration kWithoutProblem = std::chrono::seconds(10);
+    if (view.state != "mirroring" || view.problem == kNotAtSource) return;
+    // A new leader counts from its start.
+    const Duration silence = now - std::max(status.confirmed_at, status.current_at);
+    view.is_stalled = view.problem.empty() ? silence >= kWithoutProblem
+                                           : now - status.confirmed_at >= kWithProblem;
+    if (view.is_stalled && view.problem.empty())
+        view.problem = fmt::format("the source has sent no response for {} s",
+                                   silence / std::chrono::seconds(1));
+}
+
 void describe_copy(PartitionView& view,
                    const ConfigValues& entry,
                    const PartitionStatus* status,
@@ -50,7 +63,10 @@ void describe_copy(PartitionView& view,
     view.missed = number_in(entry, key::kMissed).value_or(0);
     view.missed_end = number_in(entry, key::kMissedEnd).value_or(0);
     view.kept_below = number_in(entry, kKeptBelow);
+    view.is_stalled = status == nullptr && view.state == "mirroring";
     if (status == nullptr) return;
+    describe_stall(view, *status, now);
+    view.log_start = status->log_start.value();
     // The leader knows it before the metadata does.
     view.missed = std::max(view.missed, status->missed);
     view.confirmed_at = status->confirmed_at;
@@ -181,14 +197,30 @@ std::vector<LocalAcl> local_acls(const MetadataImage& image,
 
 /// For the groups whose offsets this broker has not stored itself.
 void add_marked_groups(const MirrorEntry& entry, SyncState& sync) {
-    for (const metadata::TopicPtr& topic : entry.topics()) {
-        for (const auto& [name, value] : entry.of(topic->id)) {
-            if (value.empty() || !name.starts_with(kGroupKeyPrefix)) continue;
-            const GroupMark mark = GroupMark::parse(value);
-            GroupStatus& group = sync.groups[name.substr(kGroupKeyPrefix.size())];
-            if (group.state != GroupStatus::State::waiting) continue;
-            group.state = mark.state;
-            group.is_share = mark.is_share;
+    for (const auto& [id, name] : stored_group_names(entry)) {
+        if (name.mark.empty()) continue;
+        const GroupMark mark = GroupMark::parse(name.mark);
+        GroupStatus& group = sync.groups[id];
+        if (group.state != GroupStatus::State::waiting) continue;
+        group.state = mark.state;
+        group.is_share = mark.is_share;
+    }
+}
+
+/// A finished mirror counts too, because its groups have moved here while their output is still copied.
+void add_siblings(const MetadataImage& image, MirrorView& view) {
+    view.has_siblings = !siblings_of(image, view.name).empty();
+    const std::vector<std::string> others = mirrors_of_same_source(image, view.name);
+    if (others.empty()) return;
+    // One pass serves all of them, since there may be a hundred.
+    for (const auto& [name, topic] : image.topics) {
+        const std::string_view mirror = MirroredTopic(image, topic->name).mirror;
+        if (std::ranges::find(others, mirror) == others.end()) continue;
+        const MirrorEntry other(image, mirror);
+        for (const auto& [entry, value] : other.of(topic->id)) {
+            if (entry.starts_with(kGroupKeyPrefix) &&
+                GroupMark::parse(value).state == GroupStatus::State::ahead)
+                view.ahead_in_siblings.emplace(entry.substr(kGroupKeyPrefix.size()), mirror);
         }
     }
 }
@@ -227,6 +259,25 @@ std::vector<std::string> Retention::shorter_in(const Retention& other) const {
     return names;
 }
 
+Offset position_in(const GroupPositions& positions, const PartitionKey& key) {
+    const auto found =
+        std::ranges::lower_bound(positions, key, {}, &GroupPositions::value_type::first);
+    return found != positions.end() && found->first == key ? found->second : kNoOffset;
+}
+
+void GroupStatus::set_local(const std::vector<broker::LocalOffset>& offsets) {
+    GroupPositions positions;
+    committed_here.clear();
+    for (const broker::LocalOffset& one : offsets) {
+        positions.emplace_back(one.partition, one.offset);
+        if (!one.is_mirrored) committed_here.push_back(one.partition);
+    }
+    std::ranges::sort(positions);
+    std::ranges::sort(committed_here);
+    stored = std::make_shared<const GroupPositions>(std::move(positions));
+    is_stored_exact = true;
+}
+
 GroupMark GroupMark::parse(std::string_view text) {
     GroupMark mark{.is_share = text.ends_with(",share")};
     if (text.starts_with("ahead")) mark.state = GroupStatus::State::ahead;
@@ -244,6 +295,13 @@ std::string PartitionView::reason() const {
     if (missed == 0) return problem;
     return fmt::format("missed {} offset(s) below {}, which the source had deleted{}{}", missed,
                        missed_end, problem.empty() ? "" : "; ", problem);
+}
+
+bool MirrorView::is_deleted_at_source(const TopicView& topic) const {
+    return sync.topics_read_at && !sync.source_topics.contains(topic.id) &&
+           std::ranges::all_of(topic.partitions, [](const PartitionView& one) {
+               return one.problem == kNotAtSource && one.state != "stopped";
+           });
 }
 
 MirrorView view_of(const MetadataImage& image,
@@ -271,6 +329,7 @@ MirrorView view_of(const MetadataImage& image,
         std::ranges::count(view.topics, MirrorState::promoted, &TopicView::state) > 0;
     view.sync = std::move(seen.sync);
     if (!is_finished) add_marked_groups(MirrorEntry(image, mirror.name), view.sync);
+    add_siblings(image, view);
     return view;
 }
 

@@ -41,6 +41,9 @@ struct PartitionView {
     bool may_differ = false;
     /// When the source's log was last seen to continue it.
     Instant confirmed_at = kLongAgo;
+    int64_t log_start = -1;
+    /// It should be copied, but has no recent response from the source. Its lag may be higher than `lag`.
+    bool is_stalled = false;
 
     /// The column of `ottla mirror describe`.
     [[nodiscard]] std::string reason() const;
@@ -114,6 +117,13 @@ struct MirrorView {
     /// Those on topics, groups and transactional ids.
     std::vector<LocalAcl> acls{};
     SyncState sync{};
+    /// Another mirror copies from the same cluster, so a group may read in one and write in the other.
+    bool has_siblings = false;
+    /// The groups that those have marked as ahead, each with its mirror.
+    std::map<std::string, std::string> ahead_in_siblings{};
+
+    /// A listing also omits what the source's user may not describe, but a request by name tells which it is.
+    [[nodiscard]] bool is_deleted_at_source(const TopicView& topic) const;
 };
 
 /// What a view is made from.

@@ -37,18 +37,6 @@ std::shared_ptr<const GroupPositions> positions_of(const broker::MirroredGroup& 
 
 }  // namespace
 
-std::multimap<std::string, GroupSync::StoredName> GroupSync::stored_names() const {
-    const MirrorEntry entry(destination_.image(), mirror_.name);
-    std::multimap<std::string, StoredName> names;
-    for (const metadata::TopicPtr& topic : entry.topics()) {
-        for (const auto& [name, value] : entry.of(topic->id)) {
-            if (name.starts_with(kGroupKeyPrefix))
-                names.emplace(name.substr(kGroupKeyPrefix.size()), StoredName{topic->id, value});
-        }
-    }
-    return names;
-}
-
 std::set<std::string> GroupSync::known() const {
     std::set<std::string> names = mirror_.plain_names("groups.include", mirror_.groups);
     for (const auto& [id, name] : stored_names()) names.insert(id);
@@ -62,6 +50,7 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
         std::erase_if(state_.groups,
                       [&](const auto& one) { return !source.groups.contains(one.first); });
     }
+    for (auto& [id, group] : state_.groups) group.is_unread = !source.groups.contains(id);
     TimeSlice slice(destination_.runtime());
     for (const broker::MirroredGroup& group : reading.groups) {
         if (slice.is_over()) co_await slice.yield();
@@ -70,9 +59,8 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
         auto positions = positions_of(group);
         // A partition that is new to the list may only have been added to the mirror.
         const auto has_moved = [&positions](const auto& before) {
-            const auto now = std::ranges::lower_bound(*positions, before.first, {},
-                                                      &GroupPositions::value_type::first);
-            return now != positions->end() && now->first == before.first && *now != before;
+            const Offset now = position_in(*positions, before.first);
+            return now != kNoOffset && now != before.second;
         };
         if (std::ranges::any_of(*status.at_source, has_moved)) status.changed_at = reading.at;
         status.at_source = *positions == *status.stored ? status.stored : std::move(positions);
@@ -113,7 +101,7 @@ bool GroupSync::has_marks() const {
 Task<Status> GroupSync::store_marks(bool has_caught_up) {
     using State = GroupStatus::State;
     const auto stored = stored_names();
-    std::vector<std::pair<std::string, StoredName>> wanted;
+    std::vector<std::pair<std::string, StoredGroupName>> wanted;
     for (const auto& [id, name] : stored) {
         const auto group = state_.groups.find(id);
         std::string mark = name.mark;
@@ -122,14 +110,15 @@ Task<Status> GroupSync::store_marks(bool has_caught_up) {
         } else if (group->second.state != State::waiting) {
             mark = GroupMark{group->second.state, group->second.is_share}.text();
         }
-        if (mark != name.mark) wanted.emplace_back(id, StoredName{name.topic, std::move(mark)});
+        if (mark != name.mark)
+            wanted.emplace_back(id, StoredGroupName{name.topic, std::move(mark)});
     }
     for (const auto& [id, group] : state_.groups) {
         std::string mark = GroupMark{group.state, group.is_share}.text();
         if (mark.empty() || stored.contains(id) || id.size() > kMaxIdBytes ||
             group.at_source->empty())
             continue;
-        wanted.emplace_back(id, StoredName{group.at_source->front().first.topic_id, mark});
+        wanted.emplace_back(id, StoredGroupName{group.at_source->front().first.topic_id, mark});
     }
     for (size_t at = 0; at < wanted.size(); at += kMaxChanges) {
         std::map<Uuid, MirrorChange::Item> changes;
@@ -158,9 +147,12 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
     for (const broker::MirroredGroup& group : groups) {
         GroupStatus& status = state_.groups[group.id];
         // The same offsets were stored when all their output had arrived.
-        const bool is_idle = status.state == State::mirrored && *status.stored == *status.at_source;
+        const auto positions = positions_of(group);
+        const bool is_idle = status.state == State::mirrored &&
+                             *status.stored == *status.at_source &&
+                             std::ranges::includes(*status.stored, *positions);
         if (is_idle) idle.insert(group.id);
-        sent[group.id] = is_idle && is_ahead ? status.stored : positions_of(group);
+        sent[group.id] = is_idle && is_ahead ? status.stored : positions;
         // A failover must know it even if the response has not arrived.
         if (is_ahead && !is_idle && status.state != State::moved) status.state = State::ahead;
     }
@@ -171,6 +163,7 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
     if (is_ahead) CO_TRY_STATUS(co_await store_marks(false));
     const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
     Status status;
+    std::vector<broker::MirroredGroup> moved;
     for (const auto& [id, result] : results) {
         GroupStatus& group = state_.groups[id];
         group.error = result.error;
@@ -180,16 +173,41 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
             continue;
         }
         group.state = is_ahead && !idle.contains(id) ? State::ahead : State::mirrored;
-        if (result.has_moved) group.state = State::moved;
-        group.stored = *sent.at(id) == *group.at_source ? group.at_source : sent.at(id);
         group.read_at = read_at;
+        if (result.has_moved) {
+            group.state = State::moved;
+            broker::MirroredGroup& wanted = moved.emplace_back(id, group.is_share);
+            for (const auto& [key, offset] : *group.at_source)
+                wanted.offsets.push_back({key, offset});
+            continue;
+        }
+        group.stored = *sent.at(id) == *group.at_source ? group.at_source : sent.at(id);
+        group.is_stored_exact = false;
+        group.committed_here.clear();
     }
+    const Status read = co_await read_moved(std::move(moved));
+    if (!read) status = read;
     for (auto& [id, group] : state_.groups) {
         if (!is_ahead && group.state == State::ahead && !sent.contains(id))
             group.state = State::mirrored;
     }
     const Status marked = co_await store_marks(!is_ahead);
     co_return status ? marked : status;
+}
+
+Task<Status> GroupSync::read_moved(std::vector<broker::MirroredGroup> groups) {
+    const auto results = co_await destination_.read_offsets(mirror_.name, std::move(groups),
+                                                            std::chrono::seconds(15));
+    Status status;
+    for (const auto& [id, result] : results) {
+        if (result.error.empty()) {
+            state_.groups[id].set_local(result.offsets);
+        } else if (!result.is_unsupported) {
+            status = fail(ErrorCode::would_block,
+                          fmt::format("group {}: {}", in_quotes(id), result.error));
+        }
+    }
+    co_return status;
 }
 
 Task<Status> GroupSync::copy_settings(bool of_all) {

@@ -37,13 +37,11 @@ public:
     [[nodiscard]] std::vector<Difference> differences() const;
 
 private:
-    struct StoredName {
-        /// The local topic in whose entry it is.
-        Uuid topic;
-        std::string mark;
-    };
-
-    [[nodiscard]] std::multimap<std::string, StoredName> stored_names() const;
+    [[nodiscard]] std::multimap<std::string, StoredGroupName> stored_names() const {
+        return stored_group_names(MirrorEntry(destination_.image(), mirror_.name));
+    }
+    /// Learns which offsets those groups have kept here.
+    Task<Status> read_moved(std::vector<broker::MirroredGroup> groups);
     /// `has_caught_up`: the groups that read only promoted topics are not ahead any more.
     Task<Status> store_marks(bool has_caught_up);
     Task<Status> copy_settings_of(std::span<const std::string> groups);

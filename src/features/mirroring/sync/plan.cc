@@ -201,6 +201,63 @@ std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
     return groups;
 }
 
+void OffsetReading::correct_ends(const OffsetReading& later) {
+    const size_t gone =
+        std::erase_if(ends, [&](const auto& one) { return !later.ends.contains(one.first); });
+    if (gone > 0 && later.lacks_topics) lacks_topics = true;
+    for (auto& [key, end] : ends) {
+        const Offset other = later.ends.at(key);
+        if (other != kNoOffset && (end == kNoOffset || other < end)) end = other;
+    }
+}
+
+std::multimap<std::string, StoredGroupName> stored_group_names(const MirrorEntry& entry) {
+    std::multimap<std::string, StoredGroupName> names;
+    for (const metadata::TopicPtr& topic : entry.topics()) {
+        for (const auto& [name, value] : entry.of(topic->id)) {
+            if (name.starts_with(kGroupKeyPrefix))
+                names.emplace(name.substr(kGroupKeyPrefix.size()),
+                              StoredGroupName{topic->id, value});
+        }
+    }
+    return names;
+}
+
+std::vector<std::string> mirrors_of_same_source(const MetadataImage& image,
+                                                const std::string& mirror) {
+    const auto source_of = [&image](const std::string& name) {
+        return text_in(MirrorEntry(image, name).definition(), key::kSourceClusterId);
+    };
+    std::vector<std::string> names = MirrorEntry::all_names(image);
+    std::erase_if(names, [&](const std::string& other) {
+        return other == mirror || source_of(other) != source_of(mirror);
+    });
+    return names;
+}
+
+std::vector<std::string> siblings_of(const MetadataImage& image, const std::string& mirror) {
+    std::vector<std::string> names = mirrors_of_same_source(image, mirror);
+    std::erase_if(names, [&image](const std::string& name) {
+        const MirrorEntry entry(image, name);
+        return entry.definition().contains(key::kFinished) &&
+               std::ranges::none_of(entry.topics(), [&entry](const metadata::TopicPtr& topic) {
+                   return entry.of(topic->id).contains(kFailedOver);
+               });
+    });
+    return names;
+}
+
+bool is_cut_short(const MetadataImage& image, const PartitionKey& key, Offset end) {
+    const metadata::TopicPtr topic = image.topic(key.topic_id);
+    if (!topic) return false;
+    const MirroredTopic mirrored(image, topic->name);
+    if (mirrored.state != MirrorState::promoted) return false;
+    const MirrorEntry entry(image, mirrored.mirror);
+    return entry.of(topic->id).contains(kFailedOver) &&
+           (end == kNoOffset ||
+            end.value() > number_in(entry.of(topic->id, key.index), key::kPromotedEnd).value_or(0));
+}
+
 Progress progress_of(const MetadataImage& image,
                      const OffsetReading& reading,
                      const Survey& survey) {
@@ -213,6 +270,8 @@ Progress progress_of(const MetadataImage& image,
         const metadata::TopicPtr topic = image.topic(key.topic_id);
         const MirrorState state =
             topic ? MirroredTopic(image, topic->name).state : MirrorState::none;
+        // The older offsets are the better ones, until a later reading shows that the source goes on.
+        if (is_cut_short(image, key, end)) return Progress::behind;
         if (state == MirrorState::promoted || (state == MirrorState::paused && has_all)) continue;
         if (state == MirrorState::mirroring &&
             (status == survey.end() || !status->second.is_stopped))
@@ -238,8 +297,11 @@ std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
             return !reading.ends.contains(one.partition) || !is_same_log(one.partition);
         });
         if (dropped > 0) group.is_complete = false;
-        for (broker::MirroredOffset& one : group.offsets)
-            one.offset = std::min(one.offset, survey.at(one.partition).high_watermark);
+        for (broker::MirroredOffset& one : group.offsets) {
+            const PartitionStatus& status = survey.at(one.partition);
+            if (status.only_at_source > 0) one.offset = std::max(one.offset, status.log_start);
+            one.offset = std::min(one.offset, status.high_watermark);
+        }
     }
     std::erase_if(reading.groups, [](const auto& group) { return group.offsets.empty(); });
     return std::move(reading.groups);

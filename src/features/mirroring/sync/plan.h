@@ -90,15 +90,37 @@ struct OffsetReading {
     std::vector<broker::MirroredGroup> groups;
     /// Of all copied partitions, at least the source's high watermark; kNoOffset if unknown.
     Offsets ends;
-    /// A topic of the source could not be created here.
+    /// A topic of the source could not be created here, or a failover has left it without some records.
     bool lacks_topics = false;
+
+    /// A later end is as safe as one that could not be read, or that a follower has truncated.
+    void correct_ends(const OffsetReading& later);
 };
+
+struct StoredGroupName {
+    /// The local topic in whose entry it is.
+    Uuid topic;
+    /// A GroupMark.
+    std::string mark;
+};
+/// By group id.
+std::multimap<std::string, StoredGroupName> stored_group_names(const MirrorEntry& entry);
+
+/// The other mirrors that have pinned the same cluster id.
+std::vector<std::string> mirrors_of_same_source(const MetadataImage& image,
+                                                const std::string& mirror);
+/// Those of them that may lack records, for which this mirror's group offsets have to wait.
+std::vector<std::string> siblings_of(const MetadataImage& image, const std::string& mirror);
+
+/// Whether a failover has promoted that partition before it had the source's records below `end`, which may be unknown.
+bool is_cut_short(const MetadataImage& image, const PartitionKey& key, Offset end);
 
 /// Those of the mirror's topics that are not promoted, by local topic id.
 std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
                                                  const std::string& mirror,
                                                  const SourceGroups& source);
 
+/// Of several copies, the highest counts.
 enum class Progress : uint8_t {
     reached,
     /// Only paused or stopped partitions lack records, so waiting would not help.
@@ -110,7 +132,8 @@ Progress progress_of(const MetadataImage& image,
                      const OffsetReading& reading,
                      const Survey& survey);
 
-/// Without the offsets that cannot be copied now, and without groups that have no others.
+/// Without the offsets that cannot be copied now, and without groups that have no others. A group that is in records
+/// which only the source has gets the local log start.
 std::vector<broker::MirroredGroup> plan_offsets(const MetadataImage& image,
                                                 OffsetReading reading,
                                                 const Survey& survey);

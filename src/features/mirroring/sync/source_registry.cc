@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/base64.h"
 #include "base/interval.h"
 #include "base/numbers.h"
@@ -128,6 +129,7 @@ Task<Result<std::string>> SourceRegistry::get(std::string target) {
     if (!login_.registry.error.empty())
         co_return fail(ErrorCode::invalid_config, login_.registry.error);
     Runtime& runtime = services_.ports.runtime;
+    Backoff backoff(runtime, {1s, 16s});
     size_t untried = urls_.size() - 1;
     bool may_renew = login_.registry.oauth != nullptr;
     for (int throttles = 0; !is_stopped_ && services_.node.external_auth != nullptr;) {
@@ -153,8 +155,8 @@ Task<Result<std::string>> SourceRegistry::get(std::string target) {
                                  ? std::nullopt
                                  : whole_number<uint16_t>(why.substr(header + kRetryAfter.size()));
         auto stopped = stopped_.wait();
-        (void)co_await with_deadline(runtime, stopped,
-                                     runtime.now() + seconds.value_or(1 << throttles) * 1s);
+        const Duration pause = seconds ? Duration(*seconds * 1s) : backoff.next();
+        (void)co_await with_deadline(runtime, stopped, runtime.now() + pause);
         ++throttles;
     }
     co_return fail(ErrorCode::cancelled, "the mirror is stopping on this broker");

@@ -79,6 +79,7 @@ Task<Result<Survey>> switch_over(Destination& destination,
             continue;
         items.push_back({to_string(topic->id)});
         if (command.verb != "promote") items.back().values[kFailedOver] = "true";
+        if (command.verb == "promote") items.back().removed = {kFailedOver};
         for (const auto& [index, partition] : topic->partitions) {
             const auto status = before.find({topic->id, index});
             if (status == before.end()) continue;

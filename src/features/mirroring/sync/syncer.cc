@@ -20,7 +20,9 @@ using namespace std::chrono_literals;
 
 constexpr Duration kSettleInterval = 500ms;
 constexpr Duration kMaxOffsetDelay = 60s;
-constexpr const char* kTheSource = "the source";
+/// How long a promotion lets offsets wait for the records of other mirrors.
+constexpr Duration kMaxSiblingWait = 4s;
+constexpr const char* kReadingOffsets = "reading group offsets";
 using Blocks = Problem::Blocks;
 
 std::unexpected<Error> obstacle(std::string why) {
@@ -86,10 +88,14 @@ struct Syncer::Promotion {
     std::optional<Findings> findings{};
 };
 
-Syncer::Syncer(Destination& destination, Definition mirror, broker::SchemaRegistry& registry)
+Syncer::Syncer(Destination& destination,
+               Definition mirror,
+               broker::SchemaRegistry& registry,
+               const Syncers& all)
     : destination_(destination),
       mirror_(std::move(mirror)),
       registry_(registry),
+      all_(all),
       source_(destination.services(), destination.node(), mirror_),
       topics_(destination, source_, mirror_, registry),
       schemas_(destination.services(), registry, mirror_.text(key::kRegistryUrl), source_),
@@ -107,6 +113,7 @@ void Syncer::start() {
 
 void Syncer::update(Definition mirror) {
     mirror_ = std::move(mirror);
+    if (mirror_.values.contains(key::kFinished)) pending_.reset();
     next_round_ = {};
     changed_.notify_all();
 }
@@ -162,11 +169,15 @@ Task<> Syncer::run() {
             round_ended_.notify_all();
             next_round_ = std::min(next_round_, destination_.now() + mirror_.sync_interval);
         }
-        const bool is_waiting = pending_ || topics_.has_pending();
+        if (watch_.needs_reading(destination_.now()) && !background_.is_stopped())
+            (void)co_await read_source(false, false);
+        const bool is_waiting =
+            pending_ || topics_.has_pending() || watch_.is_active(destination_.now());
         if (is_waiting && !background_.is_stopped()) co_await settle();
         collect_settings();
-        const Instant due =
-            is_waiting ? std::min(next_round_, destination_.now() + kSettleInterval) : next_round_;
+        const Instant due = is_waiting || watch_.is_active(destination_.now())
+                                ? std::min(next_round_, destination_.now() + kSettleInterval)
+                                : next_round_;
         if (promotions_.empty()) (void)co_await background_.wait(changed_, due);
     }
 }
@@ -196,23 +207,15 @@ Task<> Syncer::round() {
         survey_ = co_await destination_.survey(mirror_.name);
     }
     (void)co_await topics_.store_progress(survey_);
-    const bool reads_groups = !pending_ && !is_finished;
-    Result<Snapshot> snapshot = co_await read_source(reads_groups, false);
+    Result<Snapshot> snapshot = co_await read_source(!is_finished, false);
+    // The marks of a finished mirror matter for as long as a sibling may lack the output of its groups.
+    if (snapshot && (!is_finished || !siblings_of(destination_.image(), mirror_.name).empty()))
+        await_records(*snapshot);
     // A finished mirror only watches for late writes, and its source may be gone for good.
     if (is_finished) co_return;
     set_problem(kTheSource, snapshot ? Status() : std::unexpected(snapshot.error()),
                 Blocks::any_promotion);
     if (!snapshot) co_return;
-    if (reads_groups) await_records(*snapshot);
-    if (pending_) {
-        // A later end is as safe as one that could not be read, or that a follower has truncated.
-        std::erase_if(pending_->ends,
-                      [&](const auto& one) { return !snapshot->reading.ends.contains(one.first); });
-        for (auto& [key, end] : pending_->ends) {
-            const Offset later = snapshot->reading.ends.at(key);
-            if (later != kNoOffset && (end == kNoOffset || later < end)) end = later;
-        }
-    }
     topics_.forget_changes(snapshot->cluster);
     const Status settings = co_await topics_.read_settings(topics_.next_topics(snapshot->cluster));
     set_problem("settings", settings);
@@ -237,6 +240,7 @@ Task<> Syncer::summarize() {
 
 Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requires_stable) {
     const Instant began = destination_.now();
+    watch_.begin_reading(began);
     Snapshot snapshot;
     if (reads_groups && mirror_.groups.include) {
         std::vector<std::string> names{"__consumer_offsets"};
@@ -247,7 +251,9 @@ Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requi
     snapshot.reading.at = destination_.now();
     CO_TRY(snapshot.cluster, co_await source_.metadata());
     CO_TRY_STATUS(co_await add_topics(snapshot));
+    snapshot.reading.lacks_topics = !snapshot.topics;
     co_await read_ends(snapshot);
+    watch_.end_reading(snapshot.reading, destination_.now());
     const metadata::ImagePtr image = destination_.services().metadata.image_pointer();
     auto translate = [&, name = mirror_.name] {
         return local_offsets(*image, name, snapshot.groups);
@@ -255,7 +261,7 @@ Task<Result<Syncer::Snapshot>> Syncer::read_source(bool reads_groups, bool requi
     snapshot.reading.groups = co_await run_on_worker(destination_.runtime(), translate,
                                                      snapshot.groups.groups.size() > 100);
     if (!reads_groups) co_return snapshot;
-    set_problem("reading group offsets", snapshot.groups.status, Blocks::any_promotion);
+    set_problem(kReadingOffsets, snapshot.groups.status, Blocks::any_promotion);
     co_await groups_.learn(snapshot.groups, snapshot.reading, began);
     co_return snapshot;
 }
@@ -330,6 +336,10 @@ Task<> Syncer::read_ends(Snapshot& snapshot) {
         const auto follower = followers.highest.find(names[i]);
         const Offset other = follower == followers.highest.end() ? end : follower->second;
         if (end != kNoOffset) known[key] = std::max(end, other);
+        if (!is_copied && !is_vendor_topic(names[i].topic) && is_cut_short(*image, key, end)) {
+            if (end == kNoOffset) snapshot.reading.ends[key] = end;
+            if (end != kNoOffset) snapshot.reading.lacks_topics = true;
+        }
         if (!is_copied) continue;
         snapshot.reading.ends[key] = higher_end(end, other);
         if (higher_end(end, other) == kNoOffset) uncertain.push_back(key);
@@ -376,25 +386,75 @@ Task<> Syncer::read_expired(const SourceMetadata& cluster, const Topics& topics)
     expired_read_at_ = destination_.now();
 }
 
+/// Offsets that already wait are kept, because a busy copy would never reach the newest ends.
 void Syncer::await_records(const Snapshot& snapshot) {
-    if (snapshot.reading.groups.empty() && !groups_.has_marks())
+    if (pending_ && pending_->at >= flush_since_) return pending_->correct_ends(snapshot.reading);
+    pending_.reset();
+    if (snapshot.reading.groups.empty() && !groups_.has_marks()) {
+        stored_at_ = snapshot.reading.at;
         return set_problem("storing group offsets", {});
+    }
     pending_ = snapshot.reading;
-    pending_->lacks_topics = !snapshot.topics;
+    pending_siblings_ = siblings_of(destination_.image(), mirror_.name);
 }
 
 Task<> Syncer::settle() {
     survey_ = co_await destination_.survey(mirror_.name);
+    watch_.check(destination_.image(), survey_);
     (void)co_await topics_.apply_settings(survey_);
+    // Nothing tells whether a deleted sibling had all its records.
+    if (std::ranges::any_of(pending_siblings_,
+                            [this](const auto& name) { return !all_.contains(name); }))
+        pending_.reset();
     if (!pending_) co_return;
-    Progress progress = progress_of(destination_.image(), *pending_, survey_);
+    const Instant read_at = pending_->at;
+    Progress progress = std::max(progress_of(destination_.image(), *pending_, survey_),
+                                 progress_of_siblings(pending_siblings_, read_at));
     if (destination_.services().node.faults.planted("mirror-offsets-early"))
         progress = Progress::reached;
+    const bool is_flushed = stored_at_ < flush_since_ && read_at >= flush_since_ &&
+                            destination_.now() >= read_at + kMaxSiblingWait;
     // While the source is down, the older offsets are the ones that a failover needs.
-    if (progress == Progress::behind && ends_read_at_ < pending_->at + kMaxOffsetDelay) co_return;
+    if (progress == Progress::behind && ends_read_at_ < read_at + kMaxOffsetDelay && !is_flushed)
+        co_return;
     const Status committed = co_await groups_.commit(*std::exchange(pending_, std::nullopt),
                                                      survey_, progress != Progress::reached);
+    if (committed) stored_at_ = read_at;
     set_problem("storing group offsets", committed);
+}
+
+Progress Syncer::progress_of_siblings(const std::vector<std::string>& names, Instant since) {
+    Progress progress = Progress::reached;
+    if (destination_.services().node.faults.planted("mirror-ignores-siblings")) return progress;
+    for (const std::string& name : names) {
+        const auto found = all_.find(name);
+        if (found == all_.end()) return Progress::behind;
+        Syncer& sibling = *found->second;
+        const bool was_active = sibling.watch_.is_active(destination_.now());
+        const Progress theirs = sibling.watch_.progress_since(since, destination_.now());
+        if (theirs == Progress::behind && !was_active) sibling.changed_.notify_all();
+        progress = std::max(progress, theirs);
+    }
+    return progress;
+}
+
+std::vector<std::shared_ptr<Syncer>> Syncer::siblings_with_groups() const {
+    std::vector<std::shared_ptr<Syncer>> siblings;
+    for (const std::string& name : siblings_of(destination_.image(), mirror_.name)) {
+        const auto found = all_.find(name);
+        if (found != all_.end() && found->second->mirror_.groups.include &&
+            !found->second->mirror_.values.contains(key::kFinished))
+            siblings.push_back(found->second);
+    }
+    return siblings;
+}
+
+bool Syncer::flush_offsets(Instant since) {
+    if (stored_at_ >= since && !state_.problems.contains(kReadingOffsets)) return true;
+    flush_since_ = std::max(flush_since_, since);
+    if (!pending_ || pending_->at < since) next_round_ = {};
+    changed_.notify_all();
+    return false;
 }
 
 Task<Status> Syncer::copy_acls(const SourceMetadata& cluster) {
@@ -465,20 +525,80 @@ Task<Status> Syncer::attempt(Promotion& promotion) {
     co_return Status();
 }
 
-Task<Status> Syncer::judge(Promotion& promotion) {
+Task<Status> Syncer::judge(Promotion& promotion, bool is_final) {
     Observation seen{Purpose::promote, names_in(promotion.command), survey_, state_};
     Assessment found = co_await assess(destination_, mirror_, std::move(seen));
+    for (const std::shared_ptr<Syncer>& sibling : siblings_with_groups()) {
+        Findings theirs = co_await sibling->judge_for_sibling();
+        const auto place =
+            std::ranges::upper_bound(found.findings, Severity::loss, {}, &Finding::severity);
+        found.findings.insert(place, theirs.begin(), theirs.end());
+    }
     if (destination_.services().node.faults.planted("promote-behind"))
         std::erase_if(found.findings, [](const Finding& one) { return !one.topic.empty(); });
     if (destination_.services().node.faults.planted("promote-later-start"))
         std::erase_if(found.findings,
                       [](const Finding& one) { return one.kind == "starts_later"; });
-    const Findings& findings = promotion.findings.emplace(std::move(found.findings));
-    const Finding* const blocker = first_blocker(findings, promotion.command.accepts_loss);
+    promotion.findings = found.findings;
+    // The members may have left since the last round, which only the next commit shows.
+    if ((promotion.command.executes && !is_final) ||
+        destination_.services().node.faults.planted("promote-held-group"))
+        std::erase_if(found.findings,
+                      [](const Finding& one) { return one.kind == finding_kind::kGroupNotCopied; });
+    const Finding* const blocker = first_blocker(found.findings, promotion.command.accepts_loss);
     if (blocker == nullptr) co_return Status();
     co_return obstacle(blocker->sentence() + (blocker->severity == Severity::loss
                                                   ? ". With --accept-loss it is promoted anyway"
                                                   : ""));
+}
+
+Task<Findings> Syncer::judge_for_sibling() {
+    if (state_.groups.empty()) co_return Findings();
+    Survey survey = co_await destination_.survey(mirror_.name);
+    Observation seen{Purpose::promote, std::set<std::string>(), std::move(survey), state_};
+    Assessment found = co_await assess(destination_, mirror_, std::move(seen));
+    std::erase_if(found.findings, [](const Finding& one) {
+        return one.kind != finding_kind::kGroupBeyondCopy &&
+               one.kind != finding_kind::kGroupNotCopied;
+    });
+    co_return std::move(found.findings);
+}
+
+/// An application that writes to the promoted topics may read those of a sibling. To know that its group has stopped,
+/// the sibling needs a reading from the start of the standstill, whatever its sync.interval.ms is.
+void Syncer::watch_siblings(Standstill& standstill) {
+    constexpr Duration kMaxGap = 20s;
+    const Instant now = destination_.now();
+    if (now - std::exchange(standstill.attempted_at, now) > kMaxGap) {
+        standstill.began_at = now;
+        standstill.siblings_read_at.reset();
+        standstill.flushed_at = kLongAgo;
+    }
+    bool are_all_read = true;
+    for (const std::shared_ptr<Syncer>& sibling : siblings_with_groups()) {
+        if (sibling->state_.groups_read_at.value_or(kLongAgo) >= standstill.began_at) continue;
+        are_all_read = false;
+        sibling->next_round_ = {};
+        sibling->changed_.notify_all();
+    }
+    if (are_all_read && !standstill.siblings_read_at) standstill.siblings_read_at = now;
+}
+
+/// This does not wait, because the siblings in turn need this mirror's ends. The command is repeated instead.
+Status Syncer::flush_siblings(Standstill& standstill, bool accepts_loss) {
+    const Instant now = destination_.now();
+    const bool is_due = now - standstill.siblings_read_at.value_or(now) >= kStandstill;
+    if (is_due && standstill.flushed_at == kLongAgo) standstill.flushed_at = now;
+    Status status;
+    for (const std::shared_ptr<Syncer>& sibling : siblings_with_groups()) {
+        if (!is_due || !sibling->flush_offsets(standstill.flushed_at))
+            status = obstacle(
+                fmt::format("mirror {} of the same source has not stored its latest group offsets. "
+                            "With --accept-loss it is promoted anyway",
+                            sibling->mirror_.name));
+    }
+    const bool has_waited = now - standstill.began_at > kStandstill + 2 * kMaxSiblingWait;
+    return accepts_loss && has_waited ? Status() : status;
 }
 
 Task<Status> Syncer::prepare(Promotion& promotion, Topics& topics) {
@@ -505,25 +625,30 @@ Task<Status> Syncer::prepare(Promotion& promotion, Topics& topics) {
     if (std::string moved = what_moved(destination_.image(), standstill.reading, own);
         !moved.empty() || standstill.moved.empty())
         standstill = {own, moved.empty() ? "the topics" : std::move(moved), destination_.now()};
-    CO_TRY_STATUS(co_await judge(promotion));
+    if (command.executes) watch_siblings(standstill);
+    CO_TRY_STATUS(co_await judge(promotion, false));
     if (!command.executes) co_return Status();
     if (began - standstill.since < kStandstill)
         co_return obstacle(
             standstill.moved +
             " at the source have not stood still for 5 s: stop its producers and consumers");
+    CO_TRY_STATUS(flush_siblings(standstill, command.accepts_loss));
     // The same offsets were read then.
-    snapshot.reading.at = began + -kStandstill;
+    const Instant read_at = std::exchange(snapshot.reading.at, began + -kStandstill);
     for (const auto& [key, end] : own.ends) {
         if (!is_confirmed(survey_, key, snapshot.reading.at) &&
             !destination_.services().node.faults.planted("promote-behind"))
             co_return obstacle("a partition has not been compared with the source in the last 5 s");
     }
-    CO_TRY_STATUS(co_await copy_the_rest(std::move(snapshot), compared));
+    CO_TRY_STATUS(co_await copy_the_rest(std::move(snapshot), compared, read_at));
     // Only now is it known which groups have moved, and what could not be copied.
-    co_return co_await judge(promotion);
+    Status judged = co_await judge(promotion, true);
+    // The next attempt needs newer offsets of the siblings too.
+    if (!judged) standstill.flushed_at = kLongAgo;
+    co_return judged;
 }
 
-Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
+Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics, Instant read_at) {
     std::vector<std::string> names;
     for (const metadata::TopicPtr& topic : topics) names.push_back(topic->name);
     CO_TRY_STATUS(co_await topics_.read_settings(names));
@@ -544,14 +669,15 @@ Task<Status> Syncer::copy_the_rest(Snapshot snapshot, const Topics& topics) {
         CO_TRY_STATUS(about("schemas", imported));
     }
     pending_.reset();
-    snapshot.reading.lacks_topics = !snapshot.topics;
-    co_return co_await commit_for_promotion(std::move(snapshot.reading), topics);
+    co_return co_await commit_for_promotion(std::move(snapshot.reading), topics, read_at);
 }
 
 /// An application that writes to the promoted topics may read others that stay mirrored. Nothing tells
 /// which group that is, so all offsets are stored, even if some unrelated partition is behind.
-Task<Status> Syncer::commit_for_promotion(OffsetReading reading, const Topics& topics) {
-    constexpr Duration kMaxWait = 1s;
+Task<Status> Syncer::commit_for_promotion(OffsetReading reading,
+                                          const Topics& topics,
+                                          Instant read_at) {
+    const std::vector<std::string> siblings = siblings_of(destination_.image(), mirror_.name);
     OffsetReading own = reading;
     keep_only(topics, own);
     std::map<std::string_view, size_t> own_offsets;
@@ -562,12 +688,17 @@ Task<Status> Syncer::commit_for_promotion(OffsetReading reading, const Topics& t
     });
     if (own.groups.empty() && reading.groups.empty()) co_return Status();
     Survey survey = survey_;
-    Progress progress = progress_of(destination_.image(), reading, survey);
-    for (const Instant until = destination_.now() + kMaxWait;
+    const auto measure = [&] {
+        return std::max(progress_of(destination_.image(), reading, survey),
+                        progress_of_siblings(siblings, read_at));
+    };
+    Progress progress = measure();
+    for (const Instant until =
+             destination_.now() + (siblings.empty() ? Duration(1s) : kMaxSiblingWait);
          progress == Progress::behind && destination_.now() < until;) {
-        CO_TRY_STATUS(co_await background_.sleep_for(kMaxWait / 4));
+        CO_TRY_STATUS(co_await background_.sleep_for(kSettleInterval / 2));
         survey = co_await destination_.survey(mirror_.name);
-        progress = progress_of(destination_.image(), reading, survey);
+        progress = measure();
     }
     // Their own go by the survey that has confirmed them, so that none is left out.
     const bool is_ahead = progress != Progress::reached;

@@ -1,0 +1,181 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Where groups resume after a switch to a mirror, and what a mirror shows of a source that it cannot read."""
+
+import contextlib
+import struct
+import unittest
+
+from local_cluster import LocalCluster, wait_until
+from messages import Connection
+from mirror_switch_test import TwoSites, call, commit, committed, open_transaction, said
+from mirror_test import trim
+from mirrors import do, failure, findings, group_states, partition, records, rows, wait_for
+
+HOURLY = "--set sync.interval.ms=3600000"
+
+
+def join_static(node, group, topic):
+    """The member does not read, and stays for five minutes."""
+    subscription = struct.pack(f">hih{len(topic)}si", 0, 1, len(topic), topic.encode(), -1)
+    member = {"group_id": group, "group_instance_id": "one"}
+    timeouts = {"session_timeout_ms": 300_000, "rebalance_timeout_ms": 300_000}
+    protocols = {"protocol_type": "consumer", "protocols": [{"name": "range", "metadata": subscription}]}
+    with contextlib.closing(Connection(node.port)) as connection:
+        joined = connection.succeed("JoinGroup", 5, member | timeouts | protocols)
+        connection.succeed("SyncGroup", 3, member | {name: joined[name] for name in ("generation_id", "member_id")})
+
+
+def leave_static(node, group):
+    call(node, "LeaveGroup", 3, {"group_id": group, "members": [{"member_id": "", "group_instance_id": "one"}]})
+
+
+class LogStart(TwoSites):
+    def overtake(self, copy):
+        """The copy gets the deletion, but not the commit before it."""
+        commit(self.east, "app", "t", 1)
+        do(copy, f"mirror create m --source {self.east.address} {HOURLY}")
+        wait_until(lambda: group_states(copy) == {"app": "mirrored"})
+        commit(self.east, "app", "t", 2)
+        trim(self.east, "t", 2)
+        wait_until(lambda: records(copy, "t", "%v") == ["c"])
+        self.east.kill()
+
+    def test_a_group_resumes_at_the_log_start_also_after_a_restart(self):
+        self.overtake(self.west)
+        self.assertEqual(findings(self.west)["group_before_start"], ["app"])
+        self.west.restart("kill")
+        self.assertEqual(committed(self.west, "app"), {"t": 1})
+        self.assertIn("resumes at that log start", said(self.west, "mirror failover m t"))
+        self.assertEqual(committed(self.west, "app"), {"t": 1})
+        self.assertIn("now resume at the log start there: app", said(self.west, "mirror failover m t --execute"))
+        self.assertEqual(do(self.west, "consume t --group app --max-messages 1"), "c\n")
+
+    def test_any_broker_raises_the_offsets(self):
+        cluster = self.enterContext(LocalCluster())
+        self.overtake(cluster)
+        self.assertIn("resumes at that log start", said(cluster.nodes[2], "mirror failover m --all-topics --execute"))
+        self.assertIn("c\n", do(cluster, "consume t --group app --max-messages 1"))
+
+    def test_a_member_keeps_no_deleted_offset_but_a_commit_of_a_client_stays(self):
+        commit(self.east, "own", "t", 1)
+        commit(self.east, "app", "t", 1)
+        self.mirror()
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored", "own": "mirrored"})
+        commit(self.west, "own", "t", 0)
+        join_static(self.west, "app", "t")
+        trim(self.east, "t", 2)
+        wait_until(lambda: records(self.west, "t", "%v") == ["c"])
+        do(self.west, "mirror failover m t --execute")
+        self.assertEqual([committed(self.west, group) for group in ("app", "own")], [{"t": 2}, {"t": 0}])
+
+    def test_a_group_whose_first_offsets_still_wait_starts_at_the_log_start(self):
+        self.mirror()
+        open_transaction(self.east, "t")
+        commit(self.east, "new", "t", 2)
+        wait_until(lambda: group_states(self.west) == {"new": "waiting"})
+        self.assertIn("has no offset in t-0", said(self.west, "mirror failover m t --execute"))
+        self.assertEqual(committed(self.west, "new"), {"t": 0})
+
+
+class TwoMirrors(TwoSites):
+    """The group reads t, which the mirror m copies, and writes to output, which n copies."""
+
+    def setUp(self):
+        super().setUp()
+        do(self.east, "topic create output")
+        commit(self.east, "app", "t", 1)
+        do(self.west, f"mirror create n --source {self.east.address} --set topics.include=output {HOURLY}")
+        self.mirror("--set topics.include=t")
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+
+    def test_offsets_wait_for_the_output_also_when_that_is_failed_over_first(self):
+        open_transaction(self.east, "output")
+        commit(self.east, "app", "t", 3)
+        wait_until(lambda: group_states(self.west) == {"app": "waiting"})
+        wait_until(lambda: rows(self.west, "mirror describe m --groups")[0]["age_seconds"] >= 5)
+        self.east.kill()
+        do(self.west, "mirror failover n --all-topics --execute")
+        do(self.west, "mirror delete n")
+        self.assertIn("at offset 3 of t-0 at the source, and at 1", said(self.west, "mirror failover m t --execute"))
+        self.assertEqual(committed(self.west, "app"), {"t": 1})
+
+    def test_both_mirrors_name_a_group_that_is_ahead_until_its_output_has_arrived(self):
+        do(self.west, "mirror pause n output")
+        do(self.east, "produce output", "x\n")
+        commit(self.east, "app", "t", 3)
+        wait_until(lambda: group_states(self.west) == {"app": "ahead"})
+        self.assertRegex(said(self.west, "mirror promote m --all-topics --execute"), "app. is ahead")
+        self.west.restart("kill")
+        self.assertRegex(said(self.west, "mirror failover n output"), "app. is ahead .* in mirror m")
+        do(self.west, "mirror resume n output")
+        wait_until(lambda: "group_ahead" not in findings(self.west, "n"))
+
+    def test_a_group_is_ahead_of_an_output_that_a_failover_has_cut_short(self):
+        do(self.west, "mirror failover n --all-topics --execute")
+        do(self.east, "produce output", "x\n")
+        commit(self.east, "app", "t", 3)
+        wait_until(lambda: group_states(self.west) == {"app": "ahead"})
+
+    def test_a_promotion_of_the_output_brings_the_offsets_of_the_input_or_fails(self):
+        do(self.west, f"mirror alter m {HOURLY}")
+        do(self.west, "mirror pause m t")
+        do(self.east, "produce t", "d\n")
+        commit(self.east, "app", "t", 4)
+        refusal = failure(self.west, "mirror promote n output --execute --timeout-ms 18000")
+        self.assertRegex(refusal, "group .app. is at offset 4 of t-0")
+        do(self.west, "mirror resume m t")
+        do(self.west, "mirror promote n output --execute")
+        self.assertEqual(committed(self.west, "app"), {"t": 4})
+
+
+class States(TwoSites):
+    def setUp(self):
+        super().setUp()
+        commit(self.east, "app", "t", 1)
+        self.mirror()
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+
+    def test_a_group_that_moves_on_while_older_offsets_wait_is_not_mirrored(self):
+        open_transaction(self.east, "t")
+        wait_until(lambda: rows(self.west, "mirror describe m --groups")[0]["age_seconds"] >= 2)
+        commit(self.east, "app", "t", 3)
+        wait_until(lambda: group_states(self.west) == {"app": "waiting"}, limit=30)
+        self.assertEqual(findings(self.west)["group_behind"], ["app"])
+
+    def test_a_promotion_waits_for_a_static_member_to_leave(self):
+        join_static(self.west, "app", "t")
+        commit(self.east, "app", "t", 3)
+        refusal = failure(self.west, "mirror promote m t --execute --timeout-ms 9000")
+        self.assertRegex(refusal, "(?s)at offset 3 of t-0 at the source, and at 1 here.*nothing was promoted")
+        do(self.west, f"mirror alter m {HOURLY}")
+        leave_static(self.west, "app")
+        do(self.west, "mirror promote m t --execute")
+        self.assertEqual(committed(self.west, "app"), {"t": 3})
+
+    def test_only_a_commit_here_that_is_behind_the_source_is_a_loss(self):
+        for group, here in (("app", 3), ("tested", 0)):
+            commit(self.west, group, "t", here)
+            commit(self.east, group, "t", 2)
+        refusal = failure(self.west, "mirror promote m t --execute --timeout-ms 9000")
+        self.assertRegex(refusal, "tested. is at offset 2 .* repeats records")
+        self.assertNotRegex(refusal, "app. is at offset")
+        do(self.west, "mirror promote m t --execute --accept-loss")
+
+    def test_a_dead_source_is_not_shown_as_mirroring_without_lag(self):
+        def overview():
+            return [(row["state"], row["lag"], row["reason"] != "") for row in rows(self.west, "mirror list")]
+
+        wait_until(lambda: overview() == [("mirroring", 0, False)])
+        self.east.kill()
+        wait_until(lambda: overview() == [("stalled", None, True)], limit=20)
+        self.assertIsNone(partition(self.west, "t")["lag"])
+        wait_until(lambda: group_states(self.west) == {"app": "unknown"})
+        self.west.restart("kill")
+        wait_until(lambda: overview() == [("stalled", None, True)], limit=20)
+        self.east.start()
+        wait_for(self.west, "t", lag=0)
+        wait_until(lambda: overview() == [("mirroring", 0, False)])
+
+
+if __name__ == "__main__":
+    unittest.main()
