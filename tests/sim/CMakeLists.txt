@@ -22,7 +22,7 @@ ottla_units(ottla_simulator
     UNIT handover_scenario.cc
     UNIT departure_scenario.cc
     UNIT recovery_node.cc recovery_scenario.cc
-    UNIT mirror_gateway.cc mirror_scenario.cc mirror_sites.cc
+    UNIT mirror_gateway.cc mirror_groups.cc mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc load_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc
@@ -90,7 +90,8 @@ ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload
     ignore-later-remote-aborts)
 ottla_finds_bugs(mirror mirror-aborted-records mirror-keeps-producers mirror-misses-silently mirror-misses-tombstones
     mirror-hides-findings mirror-offsets-early mirror-over-commits mirror-trims-protected mirror-trusts-leader
-    mirror-without-comparison produce-to-mirror promote-behind promote-later-start)
+    mirror-without-comparison produce-to-mirror promote-behind promote-later-start
+    mirror-ignores-siblings mirror-keeps-deleted-offsets promote-held-group)
 ottla_finds_bugs(recovery delete-diverged-log roll-back-retention)
 ottla_finds_bugs(backup backup-follows-loss delete-named-segments)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)

@@ -12,6 +12,9 @@
 //   7. After the faults, a partition is stopped for a true reason, or is like the source's.
 //   8. A failing source changes no ISR of the destination, and stalls no other topic there.
 //   9. Whatever a switch loses or repeats was a finding before it.
+//  10. After a failover, no mirrored offset is below the log start.
+//
+// Every third seed is a run of mirror_groups.h instead, which is about where groups resume.
 //
 // An unclean election at the source weakens 2 and 7 to "the copy stops and keeps its records". One at
 // the destination weakens 3 until the records are copied again. A clock step makes tombstones expire
@@ -31,6 +34,7 @@
 #include "protocol/delete_records.h"
 #include "protocol/describe_producers.h"
 #include "protocol/list_offsets.h"
+#include "tests/sim/mirror_groups.h"
 #include "tests/sim/mirror_sites.h"
 
 namespace ottla::sim {
@@ -223,8 +227,8 @@ private:
                                                      protection, in(10s)));
         for (const char* const topic : {"keyed", "guarded"})
             CO_TRY_STATUS(co_await await_copy(source_, copy_, topic));
-        co_await commit(copy_, "moved", Offset{0});
-        co_await commit(source_, "moved", Offset{1});
+        co_await commit(copy_, "moved", Offset{1});
+        co_await commit(source_, "moved", Offset{0});
         co_return Status();
     }
     Task<Status> set_up_unclean_topics() {
@@ -365,7 +369,7 @@ private:
     }
     Task<Status> check_offsets(Client& client) {
         const Offset moved = co_await committed(client, "moved");
-        expect(moved == Offset{0}, 6, "a client's commit was replaced");
+        expect(moved == Offset{1}, 6, "a client's commit was replaced");
         const Offset offset = co_await committed(client, "pipeline");
         if (offset == kNoOffset) co_return Status();
         expect(outputs_.contains(offset), 6,
@@ -721,7 +725,7 @@ private:
 }  // namespace
 
 ScenarioOutcome run_mirror_scenario(const ScenarioOptions& options) {
-    return MirrorRun(options).run();
+    return options.seed % 3 == 2 ? run_mirror_groups(options) : MirrorRun(options).run();
 }
 
 }  // namespace ottla::sim

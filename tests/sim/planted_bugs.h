@@ -152,6 +152,10 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"mirror-aborted-records", {"mirror"}, {"(mirror invariant 1)"}},
     // A failover does not name the topics and groups that are behind.
     {"mirror-hides-findings", {"mirror"}, {"(mirror invariant 9)"}},
+    // Group offsets do not wait for the other mirrors of their source.
+    {"mirror-ignores-siblings", {"mirror"}, {"(mirror invariant 9)"}},
+    // A failover leaves mirrored offsets below the log start.
+    {"mirror-keeps-deleted-offsets", {"mirror"}, {"(mirror invariant 10)"}},
     // Mirrored batches keep the source's producer ids and sequences.
     {"mirror-keeps-producers", {"mirror"}, {"(mirror invariant 4)", "out of order sequence"}},
     // A mirror jumps over deleted records without a report.
@@ -180,6 +184,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"produce-to-mirror", {"mirror"}, {"(mirror invariant 4)"}},
     // A promotion does not wait for the copy.
     {"promote-behind", {"mirror"}, {"(mirror invariant 5)"}},
+    // A promotion goes on although a member here keeps the source's offsets out.
+    {"promote-held-group", {"mirror"}, {"(mirror invariant 5)"}},
     // A promotion does not mind that the source has older records than the copy.
     {"promote-later-start", {"mirror"}, {"(mirror invariant 9)"}},
     // The schema registry responds from its own copy without catching up with the leader.
