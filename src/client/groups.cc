@@ -60,7 +60,7 @@ std::map<std::string, std::vector<int32_t>> by_topic(
 Task<Result<GroupOffsets>> committed_once(Client& client,
                                           std::string group,
                                           Instant deadline,
-                                          std::map<TopicPartition, int32_t>* epochs) {
+                                          CommitDetails* details) {
     CO_TRY(const Coordinator coordinator,
            co_await client.coordinator(Coordinated::group, group, deadline));
     protocol::OffsetFetchRequest request;
@@ -78,8 +78,10 @@ Task<Result<GroupOffsets>> committed_once(Client& client,
                 if (partition.committed_offset < 0) continue;
                 const TopicPartition where{topic.name, PartitionIndex{partition.partition_index}};
                 offsets[where] = Offset{partition.committed_offset};
-                if (epochs == nullptr || partition.committed_leader_epoch < 0) continue;
-                (*epochs)[where] = partition.committed_leader_epoch;
+                if (details == nullptr) continue;
+                details->metadata[where] = partition.metadata.value_or("");
+                if (partition.committed_leader_epoch >= 0)
+                    details->epochs[where] = partition.committed_leader_epoch;
             }
         }
         return {};
@@ -210,8 +212,8 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
 
 Task<Result<GroupOffsets>> Groups::committed(std::string group,
                                              Instant deadline,
-                                             std::map<TopicPartition, int32_t>* epochs) {
-    auto attempt = [&] { return committed_once(client_, group, deadline, epochs); };
+                                             CommitDetails* details) {
+    auto attempt = [&] { return committed_once(client_, group, deadline, details); };
     co_return co_await retry_while_moving(client_, deadline, attempt);
 }
 
@@ -231,7 +233,7 @@ Task<Status> Groups::commit(std::string group,
         }
         request.topics.back().partitions.push_back({.partition_index = partition.partition.value(),
                                                     .committed_offset = offset.value(),
-                                                    .committed_metadata = ""});
+                                                    .committed_metadata = as.metadata});
     }
     CO_TRY(const auto answer,
            co_await coordinator.connection->call(std::move(request), deadline, kLastWithNames));

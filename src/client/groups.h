@@ -65,6 +65,14 @@ struct DescribedGroup {
 struct CommitAs {
     std::string member_id;
     int32_t generation = -1;
+    /// Stored with each offset.
+    std::string metadata{};
+};
+
+/// What was committed together with the offsets.
+struct CommitDetails {
+    std::map<TopicPartition, int32_t> epochs;
+    std::map<TopicPartition, std::string> metadata;
 };
 
 using GroupOffsets = std::map<TopicPartition, Offset>;
@@ -82,11 +90,10 @@ public:
     Task<Result<std::vector<ListedGroup>>> list(Instant deadline, Status* completeness = nullptr);
     /// group_id_not_found when there is none.
     Task<Result<DescribedGroup>> describe(std::string group, Instant deadline);
-    /// What the group has committed; empty for a group that is not there. `epochs` gets the leader epochs that
-    /// were committed with the offsets.
+    /// What the group has committed; empty for a group that is not there.
     Task<Result<GroupOffsets>> committed(std::string group,
                                          Instant deadline,
-                                         std::map<TopicPartition, int32_t>* epochs = nullptr);
+                                         CommitDetails* details = nullptr);
     Task<Status> commit(std::string group,
                         GroupOffsets offsets,
                         Instant deadline,

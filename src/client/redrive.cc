@@ -2,6 +2,7 @@
 #include "client/redrive.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -100,19 +101,73 @@ Status partition_offline(const TopicPartition& name) {
                 fmt::format("partition {}-{} is offline", name.topic, name.partition.value()));
 }
 
-}  // namespace
-
-std::string Redrive::progress_group(std::string_view cause) const {
-    return fmt::format("{}.redrive{}{}", options_.group, cause.empty() ? "" : ".", cause);
+/// A leader that is deposed, or whose disk fails, responds with an error also after it has appended the batch.
+bool is_certainly_not_stored(ErrorCode code) {
+    switch (code) {
+        case ErrorCode::not_enough_replicas:
+        case ErrorCode::leader_not_available:
+        case ErrorCode::broker_not_available:
+        case ErrorCode::connection_refused:
+        case ErrorCode::coordinator_load_in_progress:
+        case ErrorCode::unknown_topic_or_partition:
+        case ErrorCode::unknown_topic_id:
+        case ErrorCode::invalid_topic_exception:
+        case ErrorCode::topic_authorization_failed:
+        case ErrorCode::policy_violation: return true;
+        default: return is_record_error(code);
+    }
 }
 
-Offset Redrive::position(std::string_view cause, const TopicPartition& partition) const {
-    Offset furthest{0};
-    for (const auto& [own, offsets] : positions_) {
-        if ((own.empty() || own == cause) && offsets.contains(partition))
-            furthest = std::max(furthest, offsets.at(partition));
+/// The retries end well before the deadline, which would turn a known failure into a timeout.
+ProducerOptions producer_options(Duration timeout, RetryObserver* observer) {
+    ProducerOptions options;
+    options.observer = observer;
+    options.max_retries = timeout / 3 / options.retry_backoff;
+    return options;
+}
+
+std::string name_of_run(Runtime& runtime, const std::string& given) {
+    return "redrive-" + (given.empty() ? fmt::format("{:016x}", runtime.random()) : given);
+}
+
+}  // namespace
+
+void RedriveReport::Records::add(Offset offset) {
+    ++count;
+    first = std::min(first, offset);
+    last = std::max(last, offset);
+}
+
+std::string describe_records(const std::map<TopicPartition, RedriveReport::Records>& records) {
+    std::vector<std::string> parts;
+    parts.reserve(records.size());
+    for (const auto& [source, some] : records) {
+        const std::string name = fmt::format("{}-{}", source.topic, source.partition.value());
+        parts.push_back(some.count == 1
+                            ? fmt::format("the record at offset {} of {}", some.first.value(), name)
+                            : fmt::format("{} records at offsets {} to {} of {}", some.count,
+                                          some.first.value(), some.last.value(), name));
     }
-    return furthest;
+    return fmt::to_string(fmt::join(parts, ", and "));
+}
+
+Redrive::Redrive(Client& client, RedriveOptions options)
+    : client_(client),
+      options_(std::move(options)),
+      producer_(client, producer_options(options_.timeout, this)),
+      progress_(client,
+                options_.group,
+                options_.cause,
+                name_of_run(client.runtime(), options_.run),
+                options_.timeout) {}
+
+Offset Redrive::first_new(const TopicPartition& partition) const {
+    return std::max(progress_.position("", partition).offset,
+                    progress_.position(options_.cause, partition).offset);
+}
+
+void Redrive::trying_again(const Error& why, Duration /*so_far*/) {
+    if (!is_certainly_not_stored(why.code)) is_batch_in_doubt_ = true;
 }
 
 Task<Status> Redrive::find_topic() {
@@ -129,23 +184,22 @@ Task<Status> Redrive::find_topic() {
         fmt::format("group {} has no dead-letter topic; name one with --from", options_.group));
 }
 
-Task<Status> Redrive::load_positions() {
-    Groups groups(client_);
-    CO_TRY(positions_[""], co_await groups.committed(progress_group(""), deadline()));
-    for (const std::string_view cause : kDeadLetterCauses) {
-        if (!options_.cause.empty() && cause != options_.cause) continue;
-        Result<GroupOffsets> offsets = co_await groups.committed(progress_group(cause), deadline());
-        // An ACL on GROUP.redrive alone is enough for all causes.
-        if (!offsets && options_.cause.empty() &&
-            offsets.error().code == ErrorCode::group_authorization_failed)
-            continue;
-        CO_TRY(positions_[cause], std::move(offsets));
-    }
-    co_return Status();
+Task<Status> Redrive::run() {
+    const Status done = co_await redrive_topic();
+    co_await progress_.lock().close(/*releases=*/!done || report_.is_complete);
+    co_return done;
 }
 
-Task<Status> Redrive::run() {
+Task<Status> Redrive::redrive_topic() {
     CO_TRY_STATUS(co_await find_topic());
+    // An earlier call of this run may have left the lock, which only its holder can release.
+    Task<Status> loading =
+        options_.run.empty() ? progress_.load() : progress_.lock_and_load(report_.topic);
+    CO_TRY_STATUS(co_await std::move(loading));
+    if (!options_.executes) {
+        const Result<bool> is_taken = co_await progress_.lock().is_taken();
+        report_.is_other_running = is_taken.value_or(false);
+    }
     CO_TRY(const Topic found, co_await client_.topic(report_.topic, false, deadline()));
     std::set<TopicPartition> partitions;
     for (const auto& [index, leader] : found.leaders) {
@@ -155,14 +209,12 @@ Task<Status> Redrive::run() {
     // Records that fail again get dead letters after these ends.
     CO_TRY(const LogRanges ranges,
            co_await request_log_ranges(client_, std::move(partitions), deadline()));
-    CO_TRY_STATUS(co_await load_positions());
     for (const auto& [partition, range] : ranges) {
         if (!range) co_return partition_offline(partition);
-        const Offset from = std::max(position(options_.cause, partition), range->start);
         const Offset end =
             options_.ends ? std::min(options_.ends->at(partition.partition.value()), range->end)
                           : range->end;
-        CO_TRY_STATUS(co_await redrive_partition(partition, from, end));
+        CO_TRY_STATUS(co_await redrive_partition(partition, range->start, end));
     }
     co_return Status();
 }
@@ -178,73 +230,105 @@ Task<Result<std::vector<ConsumedRecord>>> Redrive::poll_onward(Consumer& consume
         Error{ErrorCode::request_timed_out, "timed out reading records"}));
 }
 
-std::map<TopicPartition, Redrive::Letters> Redrive::choose(const TopicPartition& partition,
-                                                           std::vector<ConsumedRecord> letters,
-                                                           Offset end) const {
-    std::map<TopicPartition, Letters> by_source;
-    for (ConsumedRecord& letter : letters) {
-        const auto index = whole_number<int32_t>(letter_header(letter, "__dlq.errors.partition"));
-        const auto offset = whole_number<int64_t>(letter_header(letter, "__dlq.errors.offset"));
-        const std::string_view cause = cause_of(letter);
-        if (letter.offset >= end || letter.offset < position(cause, partition) || !index ||
-            !offset || letter_header(letter, "__dlq.errors.group") != options_.group ||
-            (!options_.cause.empty() && cause != options_.cause))
-            continue;
-        const TopicPartition source{letter_header(letter, "__dlq.errors.topic"),
-                                    PartitionIndex{*index}};
-        by_source[source].emplace(Offset{*offset}, std::move(letter));
-    }
-    return by_source;
-}
-
 Task<Status> Redrive::redrive_partition(TopicPartition partition, Offset from, Offset end) {
-    Groups groups(client_);
-    const std::string group = progress_group(options_.cause);
-    GroupOffsets progress{{partition, from}};
-    // A mistyped group has no dead letters, and gets no position.
-    bool commits =
-        options_.executes && (options_.ends || position(options_.cause, partition) > Offset{0});
     Consumer consumer(client_, report_.topic,
                       options_.pause_at == kNever ? 1024 * 1024 : 64 * 1024);
-    consumer.assign({{partition.partition.value(), from}});
-    while (from < end && (report_.ends.empty() || client_.runtime().now() < options_.pause_at)) {
-        CO_TRY(auto letters, co_await poll_onward(consumer));
-        const auto by_source = choose(partition, std::move(letters), end);
-        // Nothing is sent by a user who could not record it.
-        if (options_.executes && !by_source.empty()) {
-            CO_TRY_STATUS(co_await groups.commit(group, progress, deadline()));
-            commits = true;
+    while (std::max(from, first_new(partition)) < end) {
+        if (!report_.ends.empty() && client_.runtime().now() >= options_.pause_at) {
+            report_.is_complete = false;
+            break;
         }
-        for (const auto& [source, own] : by_source) CO_TRY_STATUS(co_await send_back(source, own));
-        from = std::min(consumer.positions().begin()->second, end);
-        report_.ends[partition.partition.value()] = progress[partition] = from;
-        if (commits) CO_TRY_STATUS(co_await groups.commit(group, progress, deadline()));
+        from = std::max(from, first_new(partition));
+        CO_TRY(Window window, co_await read_window(consumer, partition, from, end));
+        // A mistyped group has no dead letters, and gets neither a lock nor a position.
+        const bool is_known = !window.letters.empty() || first_new(partition) > Offset{0};
+        if (options_.executes && is_known && !progress_.lock().was_acquired()) {
+            CO_TRY_STATUS(co_await progress_.lock_and_load(report_.topic));
+            continue;  // Another redrive may have moved the positions until now.
+        }
+        from = window.position.window_end;
+        CO_TRY_STATUS(co_await send_window(window));
+        report_.ends[partition.partition.value()] = from;
     }
-    if (from < end) report_.is_complete = false;
     co_return Status();
 }
 
-Status Redrive::add(Batch& batch,
-                    const TopicPartition& source,
-                    const Letters::value_type& letter,
-                    const ConsumedRecord* original) {
+Task<Result<Redrive::Window>> Redrive::read_window(Consumer& consumer,
+                                                   TopicPartition partition,
+                                                   Offset from,
+                                                   Offset end) {
+    Window window{partition, {}, progress_.position(options_.cause, partition)};
+    RedrivePosition& position = window.position;
+    const bool is_unfinished = position.window_end > from;
+    if (!is_unfinished) position = {.window_end = end};
+    if (position.window_end > end && options_.ends)
+        co_return fail(ErrorCode::invalid_request, "another redrive has run since the preview");
+    position.offset = from;
+    position.window_end = std::min(position.window_end, end);
+    consumer.assign({{partition.partition.value(), from}});
+    while (from < position.window_end) {
+        CO_TRY(auto letters, co_await poll_onward(consumer));
+        for (ConsumedRecord& letter : letters) add_if_new(window, std::move(letter));
+        from = consumer.positions().begin()->second;
+        if (!is_unfinished) position.window_end = std::min(from, end);
+    }
+    co_return window;
+}
+
+void Redrive::add_if_new(Window& window, ConsumedRecord letter) const {
+    const auto index = whole_number<int32_t>(letter_header(letter, "__dlq.errors.partition"));
+    const auto offset = whole_number<int64_t>(letter_header(letter, "__dlq.errors.offset"));
+    const std::string_view cause = cause_of(letter);
+    if (letter.offset >= window.position.window_end || !index || !offset ||
+        letter_header(letter, "__dlq.errors.group") != options_.group ||
+        (!options_.cause.empty() && cause != options_.cause))
+        return;
+    const LetterKey key{{letter_header(letter, "__dlq.errors.topic"), PartitionIndex{*index}},
+                        Offset{*offset}};
+    for (const std::string_view own : {std::string_view(), cause}) {
+        if (progress_.position(own, window.partition).has_handled(letter.offset, key)) return;
+    }
+    window.letters[key.first].emplace(key.second, std::move(letter));
+}
+
+Task<Status> Redrive::send_window(Window& window) {
+    Status sent;
+    for (const auto& [source, letters] : window.letters) {
+        sent = co_await send_back(window, source, letters);
+        if (!sent) break;
+    }
+    if (!progress_.lock().was_acquired()) co_return sent;
+    if (sent) window.position = {window.position.window_end};
+    // Without a batch, there is nothing to save.
+    if (!sent && window.position.next == LetterKey()) co_return sent;
+    const Status saved = co_await progress_.save(window.partition, window.position);
+    if (saved && !is_batch_in_doubt_) report_.unrecorded.clear();
+    co_return sent ? saved : sent;
+}
+
+Result<std::optional<Redrive::Outgoing>> Redrive::prepare(const Window& window,
+                                                          const TopicPartition& source,
+                                                          const Letters::value_type& letter,
+                                                          const ConsumedRecord* original) {
     const auto& [offset, dead] = letter;
+    const std::string_view cause = cause_of(dead);
     TRY(const bool is_skipped, is_aborted(source, dead, original));
-    RedriveReport::Counts& counts = report_.counts[{source.topic, cause_of(dead)}];
+    RedriveReport::Counts& counts = report_.counts[{source.topic, cause}];
     report_.aborted += is_skipped ? 1 : 0;
-    if (is_skipped) return {};
+    if (is_skipped) return std::nullopt;
     auto record = recover_record(dead, original);
     if (report_.samples.size() < options_.max_samples)
-        report_.samples.push_back({dead.timestamp, cause_of(dead),
-                                   letter_header(dead, "__dlq.errors.delivery.count"), source,
-                                   offset, original != nullptr, !record,
-                                   record ? sample_of(record->key) : std::nullopt,
-                                   record ? sample_of(record->value) : std::nullopt});
+        report_.samples.push_back(
+            {dead.timestamp, cause, letter_header(dead, "__dlq.errors.delivery.count"), source,
+             offset, original != nullptr, !record, record ? sample_of(record->key) : std::nullopt,
+             record ? sample_of(record->value) : std::nullopt});
     counts.missing += record ? 0 : 1;
-    if (!record) return {};
-    batch.records.push_back(*std::move(record));
-    batch.causes.push_back(cause_of(dead));
-    return {};
+    if (!record) return std::nullopt;
+    const LetterKey key{source, offset};
+    const bool may_repeat =
+        progress_.position("", window.partition).may_have_sent(dead.offset, key) ||
+        progress_.position(cause, window.partition).may_have_sent(dead.offset, key);
+    return Outgoing{*std::move(record), offset, cause, may_repeat};
 }
 
 Task<Result<Uuid>> Redrive::id_at_source(std::string topic) {
@@ -259,7 +343,9 @@ Task<Result<Uuid>> Redrive::id_at_source(std::string topic) {
     co_return parse_uuid(found->value.value_or("")).value_or(Uuid());
 }
 
-Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& letters) {
+Task<Status> Redrive::send_back(Window& window,
+                                const TopicPartition& source,
+                                const Letters& letters) {
     const std::set<TopicPartition> wanted{source};
     CO_TRY(const LogRanges ranges, co_await request_log_ranges(client_, wanted, deadline()));
     const Result<Topic> found = co_await client_.topic(source.topic, false, deadline());
@@ -291,7 +377,7 @@ Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& let
             CO_TRY(originals, co_await poll_onward(consumer));
             end = consumer.positions().begin()->second;
         }
-        Batch batch;
+        std::vector<Outgoing> batch;
         const ConsumedRecord* previous = nullptr;
         do {
             const auto& [offset, letter] = *next;
@@ -303,29 +389,69 @@ Task<Status> Redrive::send_back(const TopicPartition& source, const Letters& let
                 original == previous &&
                 (original != nullptr || has_same_copy(std::prev(next)->second, letter));
             previous = original;
-            if (!is_repeated) CO_TRY_STATUS(add(batch, source, *next, original));
+            if (is_repeated) continue;
+            CO_TRY(std::optional<Outgoing> outgoing, prepare(window, source, *next, original));
+            if (outgoing) batch.push_back(*std::move(outgoing));
         } while (++next != letters.end() && next->first < end);
-        if (options_.executes) CO_TRY_STATUS(co_await append_all(source, batch.records));
-        for (const std::string_view cause : batch.causes)
-            ++report_.counts[{source.topic, cause}].records;
+        CO_TRY_STATUS(co_await append_all(window, source, batch));
     }
     co_return Status();
 }
 
-Task<Status> Redrive::append_all(const TopicPartition& to, std::span<const RecordToSend> records) {
+Task<Status> Redrive::append_all(Window& window,
+                                 const TopicPartition& to,
+                                 std::span<const Outgoing> records) {
     for (size_t size = records.size(); !records.empty();) {
-        const auto part = records.first(std::min(size, records.size()));
-        std::vector<RecordToSend> batch(part.begin(), part.end());
-        const auto sent =
-            co_await producer_.append(to.topic, to.partition.value(), std::move(batch), deadline());
-        if (sent) {
-            records = records.subspan(part.size());
-        } else if (sent.error().code == ErrorCode::message_too_large && part.size() > 1) {
-            size = part.size() / 2;
-        } else {
-            co_return std::unexpected(sent.error());
+        size_t count = std::min(size, records.size());
+        // A position cannot lie between the records of one offset.
+        while (count < records.size() && records[count].original == records[count - 1].original)
+            ++count;
+        const auto batch = records.first(count);
+        Status sent;
+        if (options_.executes) sent = co_await append(window, to, batch);
+        if (!sent) {
+            size = std::min(size, count) / 2;
+            if (sent.error().code != ErrorCode::message_too_large || is_batch_in_doubt_ ||
+                size == 0)
+                co_return sent;
+            continue;
         }
+        for (const Outgoing& one : batch) {
+            ++report_.counts[{to.topic, one.cause}].records;
+            if (one.may_repeat) report_.repeats[to].add(one.original);
+        }
+        records = records.subspan(count);
     }
+    co_return Status();
+}
+
+Task<Status> Redrive::append(Window& window,
+                             const TopicPartition& to,
+                             std::span<const Outgoing> batch) {
+    RedrivePosition& position = window.position;
+    // What an earlier redrive has left in doubt stays so until it is sent.
+    if (position.next.first != to) position.sending_end = Offset{0};
+    position.next = {to, batch.front().original};
+    RedrivePosition sending = position;
+    const Offset batch_end = batch.back().original + 1;
+    sending.sending_end = std::max(position.sending_end, batch_end);
+    CO_TRY_STATUS(co_await progress_.save(window.partition, sending));
+    report_.unrecorded.clear();
+
+    std::vector<RecordToSend> records;
+    records.reserve(batch.size());
+    for (const Outgoing& one : batch) records.push_back(one.record);
+    is_batch_in_doubt_ = false;
+    const auto sent =
+        co_await producer_.append(to.topic, to.partition.value(), std::move(records), deadline());
+    is_batch_in_doubt_ =
+        !sent && (is_batch_in_doubt_ || !is_certainly_not_stored(sent.error().code));
+    if (sent) position.next.second = batch_end;
+    if (is_batch_in_doubt_) position = sending;
+    if (sent || is_batch_in_doubt_) {
+        for (const Outgoing& one : batch) report_.unrecorded[to].add(one.original);
+    }
+    if (!sent) co_return std::unexpected(sent.error());
     co_return Status();
 }
 

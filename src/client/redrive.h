@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Redrive: appends the records of a share group's dead letters to their partitions again, at least once. The command and the
-// console share it.
+// Redrive: appends the records of a share group's dead letters to their partitions again. The command and the console share it.
 //
-// How far it has come is kept in the offsets of the consumer group GROUP.redrive, and for a single cause in those of
-// GROUP.redrive.CAUSE. Invariant: a dead letter is new unless it lies below one of the two positions that apply to it.
+// Invariants: before it sends a batch, it saves which records those are (redrive_progress.h). So no redrive repeats a record
+// whose outcome is known, and every record that may repeat is reported. One redrive of a group runs at a time.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -17,13 +15,10 @@
 #include <vector>
 
 #include "client/consumer.h"
-#include "client/groups.h"
 #include "client/producer.h"
+#include "client/redrive_progress.h"
 
 namespace ottla::client {
-
-inline constexpr std::array<std::string_view, 4> kDeadLetterCauses = {"rejected", "delivery-limit",
-                                                                      "expired", "other"};
 
 struct RedriveOptions {
     std::string group;
@@ -39,6 +34,8 @@ struct RedriveOptions {
     /// By partition of the dead-letter topic: it goes no further, and leaves out the other partitions.
     std::optional<std::map<int32_t, Offset>> ends;
     size_t max_samples = 0;
+    /// The same in all calls of a redrive that pauses, which keeps its lock in between. Empty: a new one.
+    std::string run;
 };
 
 struct RedriveSample {
@@ -63,6 +60,14 @@ struct RedriveReport {
         int64_t records = 0;
         int64_t missing = 0;
     };
+    /// Some records of one partition, by the offsets of their originals.
+    struct Records {
+        int64_t count = 0;
+        Offset first{INT64_MAX};
+        Offset last{0};
+
+        void add(Offset offset);
+    };
 
     std::string topic;
     /// By the topic of the records, and the cause.
@@ -72,12 +77,20 @@ struct RedriveReport {
     std::map<int32_t, Offset> ends;
     bool is_complete = true;
     std::vector<RedriveSample> samples;
+    /// Of the counted records, those that an earlier redrive may have sent already.
+    std::map<TopicPartition, Records> repeats;
+    /// After an error, the records that may be stored without a position that says so. The next redrive sends them again.
+    std::map<TopicPartition, Records> unrecorded;
+    /// Only a dry run finds this out.
+    bool is_other_running = false;
 };
 
-class Redrive {
+/// "3 records at offsets 4 to 9 of jobs-0", for each partition.
+std::string describe_records(const std::map<TopicPartition, RedriveReport::Records>& records);
+
+class Redrive final : private RetryObserver {
 public:
-    Redrive(Client& client, RedriveOptions options)
-        : client_(client), options_(std::move(options)), producer_(client, {}) {}
+    Redrive(Client& client, RedriveOptions options);
 
     Task<Status> run();
     /// Also after an error.
@@ -86,37 +99,57 @@ public:
 private:
     /// By the offset of the original.
     using Letters = std::multimap<Offset, ConsumedRecord>;
-    struct Batch {
-        std::vector<RecordToSend> records;
-        std::vector<std::string_view> causes;
+    /// Dead letters that are sent together, by the partition of their originals.
+    struct Window {
+        TopicPartition partition;
+        std::map<TopicPartition, Letters> letters;
+        /// It advances with each batch.
+        RedrivePosition position;
+    };
+    struct Outgoing {
+        RecordToSend record;
+        Offset original;
+        std::string_view cause;
+        bool may_repeat = false;
     };
 
     [[nodiscard]] Instant deadline() const { return client_.runtime().now() + options_.timeout; }
-    [[nodiscard]] std::string progress_group(std::string_view cause) const;
-    [[nodiscard]] Offset position(std::string_view cause, const TopicPartition& partition) const;
+    /// The dead letters of the chosen cause before it are handled.
+    [[nodiscard]] Offset first_new(const TopicPartition& partition) const;
+    void trying_again(const Error& why, Duration so_far) override;
     Task<Status> find_topic();
-    Task<Status> load_positions();
+    Task<Status> redrive_topic();
     /// The next records of the consumer's one partition. Empty if it has only passed offsets without any.
     Task<Result<std::vector<ConsumedRecord>>> poll_onward(Consumer& consumer);
     Task<Status> redrive_partition(TopicPartition partition, Offset from, Offset end);
-    [[nodiscard]] std::map<TopicPartition, Letters> choose(const TopicPartition& partition,
-                                                           std::vector<ConsumedRecord> letters,
-                                                           Offset end) const;
+    /// The window that an earlier redrive has left unfinished, or else what one poll returns.
+    Task<Result<Window>> read_window(Consumer& consumer,
+                                     TopicPartition partition,
+                                     Offset from,
+                                     Offset end);
+    void add_if_new(Window& window, ConsumedRecord letter) const;
+    /// Also after an error, it saves how far it has come.
+    Task<Status> send_window(Window& window);
     /// Zero unless a mirror has copied the topic.
     Task<Result<Uuid>> id_at_source(std::string topic);
-    Task<Status> send_back(const TopicPartition& source, const Letters& letters);
-    Status add(Batch& batch,
-               const TopicPartition& source,
-               const Letters::value_type& letter,
-               const ConsumedRecord* original);
+    Task<Status> send_back(Window& window, const TopicPartition& source, const Letters& letters);
+    /// Nothing for a record that is aborted or missing.
+    Result<std::optional<Outgoing>> prepare(const Window& window,
+                                            const TopicPartition& source,
+                                            const Letters::value_type& letter,
+                                            const ConsumedRecord* original);
     /// Splits the batch if the topic finds it too large.
-    Task<Status> append_all(const TopicPartition& to, std::span<const RecordToSend> records);
+    Task<Status> append_all(Window& window,
+                            const TopicPartition& to,
+                            std::span<const Outgoing> records);
+    Task<Status> append(Window& window, const TopicPartition& to, std::span<const Outgoing> batch);
 
     Client& client_;
     const RedriveOptions options_;
     Producer producer_;
-    /// By cause; the empty one is that of all causes.
-    std::map<std::string_view, GroupOffsets> positions_;
+    RedriveProgress progress_;
+    /// An attempt to send the current batch may have stored it.
+    bool is_batch_in_doubt_ = false;
     RedriveReport report_;
 };
 

@@ -136,8 +136,9 @@ Task<Result<GroupView>> view_group(client::Client& client,
     std::ranges::sort(view.group.members, {}, [](const auto& member) {
         return std::pair(-static_cast<int64_t>(member.assigned.size()), member.id);
     });
-    CO_TRY(const GroupOffsets committed,
-           co_await groups.committed(group, deadline, &view.committed_epochs));
+    client::CommitDetails details;
+    CO_TRY(const GroupOffsets committed, co_await groups.committed(group, deadline, &details));
+    view.committed_epochs = std::move(details.epochs);
     std::set<TopicPartition> partitions;
     for (const auto& [partition, offset] : committed) partitions.insert(partition);
     for (const auto& member : view.group.members) {

@@ -37,6 +37,16 @@ public:
         if (done || !rows.rows.empty()) print(render(rows, session.format));
         if (report.aborted > 0)
             notice(fmt::format("skipped {} record(s) of aborted transactions", report.aborted));
+        if (report.is_other_running)
+            notice(fmt::format("a redrive of group {} is running", options.group));
+        if (!report.repeats.empty())
+            notice(fmt::format(
+                "an earlier redrive may have sent these already, so they may repeat: {}",
+                client::describe_records(report.repeats)));
+        if (!report.unrecorded.empty())
+            notice(
+                fmt::format("these may have been sent, and the next redrive sends them again: {}",
+                            client::describe_records(report.unrecorded)));
         CO_TRY_STATUS(done);
         if (topics.empty())
             notice(fmt::format("topic {} has no new dead letters of group {}", report.topic,
