@@ -239,6 +239,7 @@ Decision<BrokerRegistrationResponse> Controller::register_broker(
         });
     }
     record.fenced = !same || known->fenced;
+    record.in_controlled_shutdown = same && known->in_controlled_shutdown;
     record.broker_epoch =
         same ? known->epoch.value()
              : (next_offset + static_cast<int64_t>(decision.records.size())).value();

@@ -10,6 +10,7 @@
 #include "controller/slow_disks.h"
 #include "metadata/delta.h"
 #include "metadata/min_isr.h"
+#include "metadata/new_addresses.h"
 #include "metadata/shutdown.h"
 #include "ottla/check.h"
 #include "ottla/settings.h"
@@ -98,6 +99,8 @@ struct Rank {
     bool lacks_records = false;
     /// It is the leader whose disk is full.
     bool is_full = false;
+    /// Clients may not find it yet (metadata/new_addresses.h), but they find another candidate.
+    bool has_new_address = false;
     /// It is on a slow disk (slow_disks.h), and a candidate that is heard is not.
     bool is_slow = false;
     /// The election is a preferred one, and this is not the first replica.
@@ -170,6 +173,18 @@ void finish_reassignment(size_t needed, PartitionGoal& goal) {
     goal.adding.clear();
 }
 
+/// The move would replace the leader with replicas that clients may not find yet.
+bool waits_for_dns(const ElectionView& view,
+                   const metadata::Partition& partition,
+                   const PartitionGoal& goal) {
+    const auto is_new = [&](BrokerId one) { return metadata::has_new_address(view.image, one); };
+    const auto cannot_succeed = [&](BrokerId one) {
+        return holds(goal.removing, one) || is_new(one);
+    };
+    return holds(goal.removing, partition.leader) && view.may_lead(partition, partition.leader) &&
+           !is_new(partition.leader) && std::ranges::all_of(goal.isr, cannot_succeed);
+}
+
 /// `successors`: null unless those that are not among them rank last.
 void choose_leader(const ElectionView& view,
                    const metadata::Partition& before,
@@ -184,6 +199,11 @@ void choose_leader(const ElectionView& view,
     const auto is_fast = [&](BrokerId one) {
         return is_candidate(one) && view.is_heard(one) && !view.is_slow(before, one);
     };
+    // A handover shows by itself whether the successor is there.
+    const auto can_be_found = [&](BrokerId one) {
+        return is_candidate(one) && !metadata::has_new_address(view.image, one) &&
+               (view.is_heard(one) || is_planned(goal.cause));
+    };
     target.doubts_leader = is_candidate(view.coming) && !is_active(view.image, view.coming) &&
                            !view.is_heard(before.leader);
     std::optional<Rank> best;
@@ -195,6 +215,9 @@ void choose_leader(const ElectionView& view,
             .displaces_staying_leader = view.staying != kNoBroker && one != view.staying,
             .lacks_records = successors != nullptr && !leads && !holds(*successors, one),
             .is_full = leads && goal.cause == Cause::full_disk,
+            .has_new_address = metadata::has_new_address(view.image, one) &&
+                               !view.faults.planted("elect-new-address") &&
+                               std::ranges::any_of(goal.replicas, can_be_found),
             .is_slow = view.is_slow(before, one) && std::ranges::any_of(goal.replicas, is_fast),
             .is_not_preferred = goal.election == Election::preferred && position > 0,
             .is_not_incumbent = !leads || target.doubts_leader,
@@ -294,7 +317,7 @@ Outcome outcome_of(const ElectionView& view,
     drop_absent(view, topic, partition, goal.isr);
     const int32_t min_isr = configured_min_isr(view, topic);
     const auto needed = static_cast<size_t>(metadata::effective_min_isr(partition, min_isr));
-    if (!holds(goal.removing, view.staying))
+    if (!holds(goal.removing, view.staying) && !waits_for_dns(view, partition, goal))
         finish_reassignment(static_cast<size_t>(min_isr), goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
@@ -357,6 +380,10 @@ Cause cause_of_move(const ElectionView& view,
     const Cause stated = outcome.goal.cause;
     if (!view.is_there(partition.leader)) return Cause::shutdown;
     if (stated == Cause::full_disk) return stated;
+    if (metadata::has_new_address(view.image, partition.leader) &&
+        holds(outcome.goal.replicas, partition.leader) &&
+        !metadata::has_new_address(view.image, outcome.target.leader))
+        return Cause::preferred;
     if (view.is_slow(partition, partition.leader) &&
         !view.is_slow(partition, outcome.target.leader))
         return Cause::slow_disk;
@@ -423,7 +450,12 @@ PartitionChange change_partition(const ElectionView& view,
         return carry_out(wanted);
     if (progress.accepts_any) {
         const Outcome other = outcome_of(view, topic, partition, goal, &progress.successors);
-        if (other.target.leader != partition.leader &&
+        // A successor that clients may not find is only better than a loss of records.
+        const bool is_too_early = metadata::has_new_address(view.image, other.target.leader) &&
+                                  !metadata::has_new_address(view.image, wanted.target.leader) &&
+                                  (!is_mandatory(change.cause) ||
+                                   progress.time_announced < handover_timeout(change.cause));
+        if (other.target.leader != partition.leader && !is_too_early &&
             holds(progress.successors, other.target.leader))
             return carry_out(other);
     }

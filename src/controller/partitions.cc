@@ -156,8 +156,8 @@ Status elect_one(const ElectionView& view,
         change_partition(view, *topic, PartitionIndex{index}, *partition, std::move(goal));
     if (prefers ? change.leader != partition->replicas.front() : change.leader == kNoBroker) {
         return prefers ? fail(ErrorCode::preferred_leader_not_available,
-                              "The preferred leader is fenced, shutting down, on a slow disk or not "
-                              "in the ISR.")
+                              "The preferred leader is fenced, shutting down, on a slow disk, at a "
+                              "new address or not in the ISR.")
                        : fail(ErrorCode::eligible_leaders_not_available,
                               "No replica of the partition is on a live broker.");
     }

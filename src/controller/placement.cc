@@ -10,6 +10,7 @@
 #include "base/endian.h"
 #include "metadata/balancer_state.h"
 #include "metadata/directory_ids.h"
+#include "metadata/new_addresses.h"
 
 namespace ottla::controller {
 
@@ -231,7 +232,8 @@ protocol::PartitionRecord new_partition(const metadata::MetadataImage& image,
         record.directories.push_back(first_directory(image, id));
     }
     for (BrokerId id : placed.isr) record.isr.push_back(id.value());
-    record.leader = placed.isr.front().value();
+    const auto is_new = [&image](BrokerId one) { return metadata::has_new_address(image, one); };
+    record.leader = std::ranges::min(placed.isr, {}, is_new).value();
     record.leader_epoch = 0;
     record.partition_epoch = 0;
     return record;

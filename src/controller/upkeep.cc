@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "base/coordinator_topics.h"
 #include "base/interval.h"
@@ -13,6 +14,7 @@
 #include "controller/slow_disks.h"
 #include "controller/trash.h"
 #include "metadata/extensions.h"
+#include "metadata/new_addresses.h"
 
 namespace ottla::controller {
 namespace {
@@ -115,7 +117,8 @@ Changes review_leaders(const ElectionView& view) {
             if (partition->isr.size() < 2) continue;
             if (view.is_slow(*partition, partition->leader)) {
                 changes.add(elect(view, *topic, index, *partition, Cause::slow_disk));
-            } else if (std::ranges::count(partition->removing_replicas, partition->leader) > 0) {
+            } else if (std::ranges::count(partition->removing_replicas, partition->leader) > 0 ||
+                       metadata::has_new_address(view.image, partition->leader)) {
                 changes.add(elect(view, *topic, index, *partition, Cause::reassignment));
             }
         }
@@ -166,7 +169,8 @@ void Upkeep::note_returns(const Controller& controller, Instant now) {
     std::erase_if(returns_, [&image](const auto& one) { return !image.broker(one.first); });
     for (const auto& [id, broker] : image.brokers) {
         Return& known = returns_[id];
-        if (!is_active(image, id) || controller.view().slow_disks->has_any_of(id)) {
+        if (!is_active(image, id) || controller.view().slow_disks->has_any_of(id) ||
+            metadata::has_new_address(image, id)) {
             known.live_since.reset();
             known.awaits_leaderships = false;
         } else if (!known.live_since) {
@@ -211,6 +215,12 @@ Changes Upkeep::return_leaderships(const Controller& controller, Instant now) {
 
 Changes Upkeep::next(const Controller& controller, Instant now) {
     note_returns(controller, now);
+    std::set<BrokerId> with_new_address;
+    for (const auto& [id, broker] : controller.image().brokers) {
+        if (metadata::has_new_address(controller.image(), id)) with_new_address.insert(id);
+    }
+    if (std::exchange(with_new_address_, with_new_address) != with_new_address)
+        next_leader_review_ = now;
     if (Changes changes = controller.fence_silent(); !changes.empty()) return changes;
     const ElectionView view = controller.view();
     if (MetadataRecords records = update_slow_disks(view); !records.empty()) {

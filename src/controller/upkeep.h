@@ -3,8 +3,8 @@
 //
 //   silence    fences who was not heard for a session (broker_sessions.h), so that others lead its partitions
 //   slow disks marks them (slow_disks.h)
-//   handovers  requests those that the metadata calls for: of leaders on slow disks, and at the start of a term of
-//              leaders that a reassignment removes
+//   handovers  requests those that the metadata calls for: of leaders on slow disks, and, at the start of a term and
+//              when a new address comes or goes, of leaders that have one or that a reassignment removes
 //   growth     gives internal topics the replicas that they are configured with, once there are brokers for them:
 //              they were made when the first node was alone
 //   balance    every leader.imbalance.check.interval.seconds, where auto.leader.rebalance.enable: the preferred
@@ -48,7 +48,7 @@ public:
 
 private:
     struct Return {
-        /// Nothing while it is fenced or stopping, or has a slow disk.
+        /// Nothing while it is fenced or stopping, or has a slow disk or a new address.
         std::optional<Instant> live_since;
         Instant last_return{};
         /// Returns that each followed the last one within the interval.
@@ -63,6 +63,7 @@ private:
 
     Instant balanced_{};
     Instant next_leader_review_{};
+    std::set<BrokerId> with_new_address_;
     std::map<BrokerId, Return> returns_;
     Instant next_return_check_ = kNever;
     /// Of the last look at the trash.

@@ -3,9 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/printable.h"
 #include "base/settings/startup.h"
 #include "base/uuid.h"
+#include "metadata/new_addresses.h"
 
 namespace ottla::server {
 
@@ -64,8 +67,12 @@ int32_t cluster_operations(const Context& context) {
 }
 
 int32_t some_live_broker(const Context& context) {
-    const auto brokers = context.image().live_brokers();
+    auto brokers = context.image().live_brokers();
     if (brokers.empty()) return kNoBroker.value();
+    const auto is_new = [&context](const metadata::Broker* one) {
+        return metadata::has_new_address(context.image(), one->id);
+    };
+    if (!std::ranges::all_of(brokers, is_new)) std::erase_if(brokers, is_new);
     const uint64_t draw = context.runtime().random();
     return brokers[draw % brokers.size()]->id.value();
 }

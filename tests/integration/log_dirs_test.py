@@ -137,6 +137,15 @@ class Paths(unittest.TestCase):
             done = run(*other.command(), check=False, timeout=30)
             self.assertIn(b"another process holds the lock", done.stderr)
 
+    def test_a_start_waits_for_the_lock_of_a_process_that_is_about_to_stop(self):
+        with Broker() as broker:
+            successor = Broker(directory=broker.directory)
+            successor.spawn()
+            self.addCleanup(successor.kill)
+            successor.wait_for_log("waiting for another process to stop")
+            broker.kill()
+            successor.wait_for_log("is ready")
+
     def test_one_directory_in_another_is_refused_as_apache_kafka_would_refuse_the_folder(self):
         for dirs in (["one", "one/inner"], ["one/inner/deep", "one"]):
             said, made = self.refused(dirs)

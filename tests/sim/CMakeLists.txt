@@ -106,7 +106,7 @@ ottla_finds_bugs(slow-disk commit-past-slow-member slow-disk-ignores-limits slow
     slow-disk-without-backoff slow-disk-without-peers slow-disk-forgets-stalls slow-replica-stays-out
     stop-before-slow-replica)
 ottla_finds_bugs(handover acknowledge-during-handover elect-before-handover hand-over-committed-only
-    release-hold-early)
+    elect-new-address release-hold-early)
 ottla_finds_bugs(load balancer-follows-swings)
 ottla_finds_bugs(quorum-balancer repair-without-delay)
 ottla_finds_bugs(quorum-mixed deliver-compacted-offsets wait-for-adding-replicas)

@@ -5,6 +5,8 @@
 // The brokers are far from each other, so a leader is always ahead of its followers. A producer with acks=1 writes to each
 // partition throughout, and a burst with acks=0 arrives just before each action. No broker fails. At the end, every
 // acknowledged record has to be at its offset, and every record of a burst has to be there.
+//
+// It also holds invariant 18: a broker that returns at a new address leads nothing until DNS caches have dropped the old one.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,6 +20,7 @@
 #include "client/administration.h"
 #include "client/consumer.h"
 #include "client/producer.h"
+#include "metadata/new_addresses.h"
 #include "metadata/slow_disks.h"
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_scenario.h"
@@ -30,6 +33,7 @@ using namespace std::chrono_literals;
 
 constexpr const char* kMovedTopic = "moved";
 constexpr int32_t kMovedPartitions = 4;
+constexpr Duration kDnsCacheTime = 12s;
 
 /// What the clients have been promised.
 struct Promises {
@@ -181,9 +185,9 @@ public:
 
     ScenarioOutcome run() {
         constexpr std::array kActions = {
-            &HandoverRun::restart,          &HandoverRun::restart,   &HandoverRun::elect,
-            &HandoverRun::move_leader,      &HandoverRun::slow_disk, &HandoverRun::fill_disk,
-            &HandoverRun::cut_off_successor};
+            &HandoverRun::restart,           &HandoverRun::restart,       &HandoverRun::elect,
+            &HandoverRun::move_leader,       &HandoverRun::slow_disk,     &HandoverRun::fill_disk,
+            &HandoverRun::cut_off_successor, &HandoverRun::change_address};
         start();
         for (int round = 0; round < 4 && cluster_.goes_on(); ++round) {
             promises_.longest_write = {};
@@ -212,6 +216,7 @@ private:
         options.wrong_settings = {
             {"min.insync.replicas", std::to_string(random_.between(1, 2))},
             {"auto.leader.rebalance.enable", returns_leaders_ ? "true" : "false"},
+            {"ottla.address.change.delay.ms", std::to_string(kDnsCacheTime / 1ms)},
             {"ottla.balancer.mode", "off"},
             {"log.dirs", "/data/kafka"},
             {"ottla.durability", "power"},
@@ -262,11 +267,22 @@ private:
     }
     int32_t draw_partition() { return static_cast<int32_t>(random_.below(kMovedPartitions)); }
 
+    /// The simulated network ignores the address that a listener is bound to.
+    void give_address(BrokerNode& broker) {
+        const std::string controller = cluster_.options.layout.is_controller(broker.id)
+                                           ? fmt::format(",CONTROLLER://{}:9093", broker.host)
+                                           : "";
+        broker.own_settings = {
+            {"listeners", fmt::format("PLAINTEXT://10.9.0.{}:9092{}", ++addresses_, controller)},
+            {"advertised.listeners", fmt::format("PLAINTEXT://{}:9092", broker.host)}};
+    }
+
     void start() {
         Network& network = cluster_.world.network();
         network.faults.stall = 0;
         for (const auto& from : cluster_.brokers()) {
             from->machine.disk().faults = kCloudVolume;
+            give_address(*from);
             for (const auto& to : cluster_.brokers()) {
                 const std::chrono::milliseconds distance(random_.between(2, 40));
                 if (from != to) network.set_distance(from->host, to->host, distance);
@@ -319,6 +335,41 @@ private:
         leader.stop();
         leader.start();
         wait_until([&leader] { return leader.is_serving(); }, "a broker does not start");
+        if (metadata::has_new_address(image(), BrokerId{leader.id}))
+            cluster_.history.fail("a broker at its old address waits for DNS (invariant 18)");
+    }
+
+    /// Meanwhile the active controller or a leader restarts, and an operator asks for the preferred leaders.
+    void change_address() {
+        BrokerNode& moved = node(partition(draw_partition()).leader);
+        const BrokerId id{moved.id};
+        cluster_.world.note("action: new address of " + moved.host);
+        moved.stop();
+        give_address(moved);
+        moved.start();
+        const Duration found = cluster_.world.now() + kDnsCacheTime;
+        const auto watch_until = [&](Duration end) {
+            while (cluster_.goes_on() && cluster_.world.now() < end) {
+                for (int32_t index = 0; index < kMovedPartitions; ++index) {
+                    if (partition(index).leader != id) continue;
+                    cluster_.history.fail("a broker leads before clients find it (invariant 18)");
+                }
+                wait(2ms);
+            }
+        };
+        watch_until(cluster_.world.now() + 4s);
+        const BrokerId other =
+            random_.below(2) == 0 ? cluster_.quorum_leader : partition(draw_partition()).leader;
+        if (other != id) {
+            node(other).stop();
+            node(other).start();
+        }
+        const client::PartitionReplicas wanted{kMovedTopic, draw_partition(), {}};
+        begin([wanted](MoveOperator& one) { return one.elect(wanted); });
+        watch_until(found);
+        (void)finish();
+        wait_until([&] { return !metadata::has_new_address(image(), id); },
+                   "a new address stays new");
     }
 
     /// Makes a follower the preferred replica.
@@ -401,6 +452,7 @@ private:
 
     Random random_;
     const bool returns_leaders_;
+    int addresses_ = 0;
     Promises promises_;
     MoveOperator::Jobs jobs_;
     ClusterWorld cluster_;

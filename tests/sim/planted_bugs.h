@@ -88,6 +88,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"drop-pending-of-torn-write", {}, {}},
     // The controller carries out a planned move at once.
     {"elect-before-handover", {"handover"}, {kPlannedLoss}},
+    // The controller elects a broker whose old address is still in DNS caches.
+    {"elect-new-address", {"handover"}, {"(invariant 18)"}},
     // The controller elects any live replica, in sync or not.
     {"elect-outside-isr", {"quorum"}, {kCommittedRecordLost}},
     // Shared commits are erased before a later commit says that they are not needed.

@@ -35,6 +35,10 @@ constexpr Setting kReplicationRows[] = {
      kDynamic,
      {},
      "Each shard has its own fetcher for each leader."},
+    {kOttlaAddressChangeDelayMs, int32, "60000", "0..", kStatic,
+     "How long DNS servers and clients together may cache this broker's old IP address. If it "
+     "starts under its name at another address, it is not ready for this long, and leads only "
+     "partitions that no other broker can lead."},
     {kReplicaAlterLogDirsIoMaxBytesPerSecond, int64, "9223372036854775807", "0..", kDynamic,
      "The limit, in bytes per second, for all moves between this broker's log directories."},
     {kReplicaFetchBackoffMs, int32, "1000", "0..", kStatic,

@@ -14,6 +14,7 @@ inline constexpr NumberKey kLeaderImbalanceCheckIntervalSeconds{
     "leader.imbalance.check.interval.seconds"};
 inline constexpr NumberKey kLeaderReplicationThrottledRate{"leader.replication.throttled.rate"};
 inline constexpr NumberKey kMinInsyncReplicas{"min.insync.replicas"};
+inline constexpr NumberKey kOttlaAddressChangeDelayMs{"ottla.address.change.delay.ms"};
 inline constexpr NumberKey kReplicaAlterLogDirsIoMaxBytesPerSecond{
     "replica.alter.log.dirs.io.max.bytes.per.second"};
 inline constexpr NumberKey kReplicaFetchBackoffMs{"replica.fetch.backoff.ms"};

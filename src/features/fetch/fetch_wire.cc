@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "features/fetch/fetch.h"
+#include "metadata/new_addresses.h"
 
 namespace ottla::server {
 
@@ -13,6 +14,14 @@ constexpr int16_t kLastWithoutStorageError = 5;
 /// Consumers may read from followers (KIP-392).
 constexpr int16_t kFirstFromAnyReplica = 11;
 constexpr int8_t kReadCommittedLevel = 1;
+
+/// A consumer that is sent to a follower in this rack may not find it yet.
+bool has_new_address_in(const metadata::MetadataImage& image, const std::string& rack) {
+    return std::ranges::any_of(image.brokers, [&](const auto& one) {
+        return one.second->rack == rack && !one.second->fenced &&
+               metadata::has_new_address(image, one.first);
+    });
+}
 
 uint32_t at_least_zero(int32_t value) { return static_cast<uint32_t>(std::max(value, 0)); }
 
@@ -53,7 +62,8 @@ broker::FetchCaller caller_of(const FetchContext& context, const protocol::Fetch
     }
     caller.is_plaintext = !context.session.has_tls;
     caller.from_any = context.version() >= kFirstFromAnyReplica;
-    if (caller.from_any && !request.rack_id.empty() && context.feature().is_rack_aware()) {
+    if (caller.from_any && !request.rack_id.empty() && context.feature().is_rack_aware() &&
+        !has_new_address_in(context.image(), request.rack_id)) {
         caller.rack = std::make_shared<const std::string>(request.rack_id);
     }
     return caller;

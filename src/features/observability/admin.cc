@@ -17,6 +17,7 @@
 #include "features/observability/topic_metrics.h"
 #include "health/backup.h"
 #include "health/clocks.h"
+#include "metadata/new_addresses.h"
 #include "ottla/workers.h"
 #include "remote/backup/coverage.h"
 #include "remote/backup/saved_metadata.h"
@@ -231,9 +232,17 @@ Task<http::Response> Admin::live(http::Request /*request*/) {
     co_return http::make_response(200, "live\n");
 }
 
-Task<http::Response> Admin::ready(http::Request /*request*/) {
+Task<http::Response> Admin::ready(http::Request request) {
+    const std::string purpose = request.parameter("for").value_or("restart");
+    if (purpose != "restart" && purpose != "service" && purpose != "container")
+        co_return http::make_response(400, "`for` must be restart, service or container\n");
     const health::NodeState node = co_await health_.readiness();
-    const std::vector<std::string> reasons = node.why_not_ready();
+    std::vector<std::string> reasons = node.why_not_ready();
+    if (purpose == "container") std::erase(reasons, metadata::kNewAddressProblem);
+    if (purpose == "service") {
+        const bool takes_clients = co_await health_.takes_new_clients(node);
+        if (takes_clients) reasons.clear();
+    }
     if (reasons.empty()) co_return http::make_response(200, "ready\n");
     co_return http::make_response(503, fmt::format("{}\n", fmt::join(reasons, "\n")));
 }

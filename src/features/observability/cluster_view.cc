@@ -30,10 +30,12 @@ void ClusterView::count(const metadata::Topic& topic,
         if (partition->leader == self && state.is_under_replicated()) ++led_under_replicated;
         if (!partition->replicas.empty() && partition->replicas.front() != partition->leader)
             ++non_preferred_leaders;
-        if (!partition->has_replica(self)) continue;
-        ++replicas;
-        if (partition->in_isr(self) || contains(partition->adding_replicas, self)) continue;
-        behind.add(topic.name, index.value());
+        for (const BrokerId one : partition->replicas) {
+            if (one == self) ++replicas;
+            if (partition->in_isr(one) || contains(partition->adding_replicas, one)) continue;
+            lagging_brokers.insert(one);
+            if (one == self) behind.add(topic.name, index.value());
+        }
     }
 }
 

@@ -17,6 +17,8 @@ struct ClusterView {
     health::PartitionCounts partitions;
     int64_t replicas = 0;  ///< of this node
     health::Tally behind;  ///< of them, those that are not in sync
+    /// The brokers of which the same is true for some replica.
+    std::set<BrokerId> lagging_brokers;
     int64_t led_under_replicated = 0;
     /// Partitions of the cluster that their first replica does not lead.
     int64_t non_preferred_leaders = 0;

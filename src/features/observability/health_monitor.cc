@@ -13,6 +13,7 @@
 #include "config/node_facts.h"
 #include "features/observability/protections.h"
 #include "health/mirrors.h"
+#include "metadata/new_addresses.h"
 #include "metadata/slow_disks.h"
 #include "ottla/metrics.h"
 #include "ottla/workers.h"
@@ -25,6 +26,8 @@ namespace ottla::admin {
 namespace {
 
 constexpr Duration kViewTimeout = std::chrono::seconds(2);
+/// An election does not change `takes_new_clients`, or a rolling update would pass a broker that still catches up.
+constexpr Duration kMaxElectionTime = std::chrono::seconds(10);
 constexpr size_t kMaxTopicsFreedInPlace = 256;
 constexpr size_t kMaxConfigsReadInPlace = 1000;
 constexpr std::string_view kCorruptionCounters[] = {
@@ -125,6 +128,29 @@ Task<health::NodeState> HealthMonitor::readiness() {
         if (outside.others.count > 0) node.out_of_sync.names = std::move(outside.others.names);
     }
     co_return node;
+}
+
+Task<bool> HealthMonitor::takes_new_clients(health::NodeState node) {
+    if (node.phase != health::Phase::serving) co_return false;
+    const Instant now = services_.ports.runtime.now();
+    if (node.active_controller == kNoBroker) {
+        controller_seen_ = std::min(controller_seen_, now);
+        co_return takes_new_clients_ || now - controller_seen_ >= kMaxElectionTime;
+    }
+    controller_seen_ = now;
+    const ClusterView counts = co_await count_partitions({});
+    const metadata::MetadataImage& image = services_.metadata.image();
+    const auto live = image.live_brokers();
+    const auto is_ready = [&](const metadata::Broker* one) {
+        return !counts.lagging_brokers.contains(one->id) &&
+               !metadata::has_new_address(image, one->id);
+    };
+    // A rolling update restarts the lowest id last, so it stops no other broker because of this one.
+    const bool stands_in = !node.is_fenced && !live.empty() &&
+                           live.front()->id == services_.node.id &&
+                           std::ranges::none_of(live, is_ready);
+    takes_new_clients_ = stands_in || node.why_not_ready().empty();
+    co_return takes_new_clients_;
 }
 
 Task<std::vector<health::Disk>> HealthMonitor::disks() {

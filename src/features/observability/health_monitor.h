@@ -27,6 +27,9 @@ public:
 
     /// Only what readiness depends on.
     Task<health::NodeState> readiness();
+    /// Whether a load balancer that knows only "ready" should send new clients here (docs/adr/0331). That is so for a node that
+    /// is ready, but also for one that serves without a controller, and for one broker when none is ready.
+    Task<bool> takes_new_clients(health::NodeState node);
     Task<health::NodeState> node_state();
     Task<std::vector<health::Condition>> mirror_conditions();
     Task<ClusterView> count_partitions(std::set<int32_t> unreachable);
@@ -51,6 +54,9 @@ private:
     decltype(metadata::MetadataImage::topics) counted_topics_;
     decltype(metadata::MetadataImage::configs) counted_configs_;
     ClusterView counts_;
+    /// The last result of `takes_new_clients`, and when it last saw a controller.
+    bool takes_new_clients_ = false;
+    Instant controller_seen_ = kNever;
     Gate freeing_;
 };
 

@@ -77,10 +77,26 @@ Task<Result<Checkpoints>> close_store(broker::Shard& shard,
     co_return checkpoints;
 }
 
+/// A supervisor may start a node while its previous process is still stopping, as Kubernetes does after a forced deletion.
+Task<Result<std::unique_ptr<LogDirectories>>> open_when_unlocked(
+    Lifecycle& lifecycle, const broker::NodeFacts& config, storage::StorageSettings settings) {
+    constexpr Duration kLockTimeout = std::chrono::seconds(15);
+    const Instant deadline = lifecycle.runtime().now() + kLockTimeout;
+    while (true) {
+        auto opened = co_await LogDirectories::open(lifecycle.ports(), config, settings);
+        const bool may_be_released = !opened && opened.error().code == ErrorCode::locked &&
+                                     !opened.error().detail.contains("this process");
+        if (!may_be_released || lifecycle.runtime().now() >= deadline) co_return opened;
+        std::string awaited = "another process to stop: " + opened.error().detail;
+        const bool go_on = co_await lifecycle.retries().wait_for(std::move(awaited));
+        if (!go_on) co_return fail(ErrorCode::cancelled, opened.error().detail);
+    }
+}
+
 }  // namespace
 
 Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSetup& setup) {
-    CO_TRY(directories_, co_await LogDirectories::open(lifecycle_.ports(), config_, settings));
+    CO_TRY(directories_, co_await open_when_unlocked(lifecycle_, config_, settings));
     log_warnings();
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup.beginning == raft::Beginning::alone &&

@@ -7,8 +7,10 @@
 
 #include "base/interval.h"
 #include "base/settings/quorum.h"
+#include "client/retry.h"
 #include "controller/heartbeat_timing.h"
 #include "metadata/features.h"
+#include "metadata/new_addresses.h"
 #include "protocol/api_versions.h"
 
 namespace ottla::node {
@@ -52,12 +54,16 @@ std::string awaited_after(const Result<protocol::BrokerRegistrationResponse>& an
     }
     const bool is_final = answer.has_value() || code == ErrorCode::unsupported_version ||
                           code == ErrorCode::malformed;
-    if (is_final && code != ErrorCode::not_controller) return {};
+    if (is_final && !is_transient_rejection(code)) return {};
     return fmt::format("an active controller: {}",
                        answer ? "the active controller has changed" : answer.error().detail);
 }
 
 }  // namespace
+
+bool is_transient_rejection(ErrorCode code) {
+    return client::is_retriable(code) || code == ErrorCode::unknown_server_error;
+}
 
 MembershipOptions membership_options(BrokerId self,
                                      const Settings& settings,
@@ -147,6 +153,17 @@ Task<> Membership::register_again() {
 
 void Membership::amend(decltype(protocol::BrokerRegistrationRequest::listeners) listeners) {
     registration_.listeners = std::move(listeners);
+    register_amendment();
+}
+
+void Membership::end_new_address() {
+    std::erase_if(registration_.features,
+                  [](const auto& one) { return one.name == metadata::kNewAddressFeature; });
+    has_ended_new_address_ = true;
+    register_amendment();
+}
+
+void Membership::register_amendment() {
     has_amendment_ = true;
     if (!std::exchange(is_amending_, true)) ports_.runtime.spawn(register_amendments());
 }
@@ -159,8 +176,8 @@ Task<> Membership::register_amendments() {
         });
         const Status registered = co_await register_now(again_);
         if (registered || closed_) continue;
-        log_.write(LogLevel::error, fmt::format("the changed listeners are not advertised: {}",
-                                                registered.error().detail));
+        log_.write(LogLevel::error,
+                   fmt::format("failed to update the registration: {}", registered.error().detail));
     }
     is_amending_ = false;
 }
@@ -178,6 +195,9 @@ void Membership::applied(const metadata::MetadataImage& image) {
     applied_end_ = image.end;
     const metadata::Broker* const self = image.broker(self_);
     live_ = self != nullptr && !self->fenced && self->epoch == epoch_;
+    // A delayed copy of the first registration can undo the amendment.
+    if (has_ended_new_address_ && !is_amending_ && metadata::has_new_address(image, self_))
+        register_amendment();
     const bool was_cordoned = self != nullptr && self->cordoned_log_dirs.has_value();
     reports_cordoned_ = image.metadata_version() >= metadata::kCordonedRecordsVersion &&
                         (was_cordoned || !cordoned_.empty());

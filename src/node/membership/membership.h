@@ -46,6 +46,10 @@ MembershipOptions membership_options(BrokerId self,
                                      const Settings& settings,
                                      client::ConnectionOptions connection);
 
+/// Whether a controller that responds to a registration with this error may accept another attempt. One that stops or
+/// loses its role in the middle of the request has several ways to say so.
+bool is_transient_rejection(ErrorCode code);
+
 class Membership final : public AddressCheck::Observer {
 public:
     Membership(Ports ports,
@@ -96,6 +100,8 @@ public:
     void set_unreachable(bool is) override;
     /// Registers again in the background, as the same incarnation and with the same epoch.
     void amend(decltype(protocol::BrokerRegistrationRequest::listeners) listeners);
+    /// Amends the registration, which then no longer says that the address is new.
+    void end_new_address();
     /// For as long as a disk hangs.
     void want_fence(bool wants);
     [[nodiscard]] bool wants_fence() const { return wants_fence_; }
@@ -132,6 +138,7 @@ private:
 
     Task<Status> register_now(Patience& patience);
     Task<> register_again();
+    void register_amendment();
     Task<> register_amendments();
     Task<> keep_beating(BrokerId controller);
     Task<> beat(BrokerId controller);
@@ -174,6 +181,7 @@ private:
     /// The metadata version knows cordoned directories, and this broker has some or had some.
     bool reports_cordoned_ = false;
     bool is_unreachable_ = false;
+    bool has_ended_new_address_ = false;
     bool has_amendment_ = false;
     bool is_amending_ = false;
     bool live_ = false;

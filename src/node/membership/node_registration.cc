@@ -9,8 +9,13 @@
 #include <string>
 #include <utility>
 
+#include "base/interval.h"
+#include "base/loopback.h"
+#include "base/settings/replication.h"
 #include "base/uuid.h"
+#include "client/connector.h"
 #include "metadata/name_case.h"
+#include "metadata/new_addresses.h"
 
 namespace ottla::node {
 
@@ -18,6 +23,17 @@ namespace {
 
 /// Of one attempt. The log then says what the node is waiting for.
 constexpr Duration kRegistrationTimeout = std::chrono::seconds(2);
+constexpr Duration kOwnAddressTimeout = std::chrono::seconds(1);
+
+/// Clients have to resolve it.
+bool is_dns_name(const std::string& host) {
+    return !is_loopback_host(host) && !host.contains(':') &&
+           host.find_first_not_of("0123456789.") != std::string::npos;
+}
+
+Duration address_change_delay(const Settings& settings) {
+    return interval_of(settings.number(setting::kOttlaAddressChangeDelayMs));
+}
 
 Uuid random_id(Runtime& runtime) {
     const uint64_t high = runtime.random();
@@ -34,12 +50,17 @@ Task<Status> NodeRegistration::register_controller() {
         auto registering = quorum_.request(request, kRegistrationTimeout);
         const auto response = co_await std::move(registering);
         if (response && response->error_code == 0) co_return Status();
-        if (response) {
-            co_return fail(static_cast<ErrorCode>(response->error_code),
-                           "the active controller rejected the registration of this controller");
+        const ErrorCode code =
+            response ? static_cast<ErrorCode>(response->error_code) : response.error().code;
+        if (response && !is_transient_rejection(code)) {
+            co_return fail(code, fmt::format("the active controller rejected the registration of "
+                                             "this controller: {}",
+                                             name_of(code)));
         }
-        const bool go_on = co_await lifecycle_.retries().wait_for(
-            fmt::format("an active controller: {}", response.error().detail));
+        std::string awaited =
+            "an active controller: " +
+            (response ? "the active controller has changed" : response.error().detail);
+        const bool go_on = co_await lifecycle_.retries().wait_for(std::move(awaited));
         if (!go_on)
             co_return fail(ErrorCode::cancelled,
                            "the node was stopped before its controller was registered");
@@ -55,6 +76,7 @@ Task<> NodeRegistration::check_addresses(std::vector<AdvertisedListener> adverti
     };
     const std::optional<Endpoint> for_brokers = find(bound, quorum_.peer_listeners().broker);
     const std::optional<Endpoint> told_brokers = find(advertised, quorum_.peer_listeners().broker);
+    bound_ = for_brokers;
     if (for_brokers && told_brokers) {
         AddressCheck::Address address{
             .setting = "advertised.listeners",
@@ -78,10 +100,72 @@ Task<> NodeRegistration::check_addresses(std::vector<AdvertisedListener> adverti
     }
 }
 
+/// The address that the listener is bound to, or else the one from which this machine reaches other nodes. The broker's
+/// own name cannot tell, because DNS may still have the old address. Empty if it is unknown or no client resolves a name.
+Task<std::string> NodeRegistration::find_own_address(std::vector<AdvertisedListener> advertised) {
+    if (!bound_) co_return "";
+    std::erase_if(advertised, [this](const AdvertisedListener& one) {
+        return !is_dns_name(one.endpoint.host) || one.endpoint.host == bound_->host;
+    });
+    if (advertised.empty()) co_return "";
+    if (!bound_->host.empty() && bound_->host != "0.0.0.0" && bound_->host != "::")
+        co_return bound_->host;
+    std::vector<Endpoint> peers = quorum_.setup().others;
+    if (const auto active = quorum_.driver().endpoint_of(quorum_.active_controller()))
+        peers.insert(peers.begin(), *active);
+    for (const Endpoint& peer : peers) {
+        if (lifecycle_.retries().is_over()) break;
+        auto connecting = client::connect_unless(lifecycle_.ports(), peer,
+                                                 lifecycle_.runtime().now() + kOwnAddressTimeout,
+                                                 nullptr, lifecycle_.interrupted());
+        const auto stream = co_await std::move(connecting);
+        if (!stream) continue;
+        const std::string address = (*stream)->local().host;
+        (*stream)->close();
+        if (!is_loopback_host(address)) co_return address;
+    }
+    co_return "";
+}
+
+bool NodeRegistration::declare_address(const std::string& address,
+                                       protocol::BrokerRegistrationRequest& request) const {
+    if (address.empty()) return false;
+    const std::string feature = std::string(metadata::kAddressFeaturePrefix) + address;
+    request.features.push_back({feature, 0, 1});
+    const metadata::ImagePtr image = quorum_.image();
+    const metadata::Broker* const before = image->broker(config_.id);
+    if (before == nullptr || image->brokers.size() < 2) return false;
+    const bool has_moved = std::ranges::any_of(before->features, [&feature](const auto& one) {
+        return one.first.starts_with(metadata::kAddressFeaturePrefix) && one.first != feature;
+    });
+    const bool is_new =
+        (has_moved || metadata::has_new_address(*image, config_.id)) &&
+        lifecycle_.runtime().now() < started_ + address_change_delay(config_.settings);
+    if (is_new) request.features.push_back({std::string(metadata::kNewAddressFeature), 0, 1});
+    return is_new;
+}
+
+Task<> NodeRegistration::end_new_address_later() {
+    const Gate::Pass pass = lifecycle_.background().enter();
+    if (!pass || lifecycle_.is_stopping()) co_return;
+    const Duration left = std::max(
+        started_ + address_change_delay(config_.settings) - lifecycle_.runtime().now(), Duration());
+    lifecycle_.log().write(
+        LogLevel::info,
+        fmt::format("this broker has a new IP address, and DNS caches may have the old one: for {} "
+                    "s it leads only partitions that no other broker can lead "
+                    "(ottla.address.change.delay.ms)",
+                    std::chrono::ceil<std::chrono::seconds>(left).count()));
+    co_await lifecycle_.sleep_for(left);
+    if (!lifecycle_.is_stopping() && !lifecycle_.failure()) membership_.end_new_address();
+}
+
 Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> listeners,
                                                bool lacks_logs) {
     CHECK(config_.is_broker && incarnation_id_ == Uuid(), "a broker process has one incarnation");
+    const std::string address = co_await find_own_address(listeners);
     auto request = broker_registration(config_, *quorum_.image(), std::move(listeners));
+    const bool has_new_address = declare_address(address, request);
     request.log_dirs = storage_.directories().directory_ids();
     if (!storage_.ignoring_case().empty())
         request.features.push_back({std::string(metadata::kIgnoresCaseFeature), 0, 1});
@@ -92,7 +176,9 @@ Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> l
                                                   *quorum_.image(), request.log_dirs, clean);
     request.previous_broker_epoch = previous.value();
     co_await storage_.incarnation().begin(request.incarnation_id, previous, clean.value() >= 0);
-    co_return co_await membership_.enter(std::move(request), lifecycle_.retries());
+    CO_TRY_STATUS(co_await membership_.enter(std::move(request), lifecycle_.retries()));
+    if (has_new_address) lifecycle_.runtime().spawn(end_new_address_later());
+    co_return Status();
 }
 
 Task<> NodeRegistration::advertise(std::vector<AdvertisedListener> listeners) {

@@ -10,6 +10,7 @@
 #include "base/backoff.h"
 #include "base/interval.h"
 #include "base/settings/requests.h"
+#include "metadata/new_addresses.h"
 #include "metadata/undelete.h"
 
 namespace ottla::node {
@@ -25,6 +26,8 @@ constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
 broker::NodeReport ControllerRequests::report() const {
     broker::NodeReport report = node_.quorum.report();
     report.problems = node_.registration.addresses().problems();
+    if (metadata::has_new_address(*node_.quorum.image(), node_.config.id))
+        report.problems.emplace_back(metadata::kNewAddressProblem);
     return report;
 }
 

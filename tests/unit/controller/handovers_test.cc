@@ -7,6 +7,7 @@
 #include "controller/upkeep.h"
 #include "metadata/directory_ids.h"
 #include "metadata/extensions.h"
+#include "metadata/new_addresses.h"
 #include "metadata/slow_disks.h"
 #include "tests/unit/controller/controller_fixture.h"
 
@@ -95,6 +96,11 @@ protected:
                                       to_string(make_uuid(static_cast<uint64_t>(id), 77)),
                                       std::to_string(id) + "," + std::to_string(epoch_of(id))}});
     }
+    void set_new_address(int32_t id, bool is_new) {
+        auto request = registration(id, 1);
+        if (is_new) request.features.push_back({std::string(metadata::kNewAddressFeature), 0, 1});
+        commit(controller.register_broker(request, OldIncarnation::may_live, end));
+    }
     int32_t leader(int32_t index = 0) { return partition("t", index).leader.value(); }
     uint64_t count(ElectionOutcome outcome, Cause cause) { return counts[{outcome, cause}]; }
 
@@ -115,6 +121,68 @@ TEST_F(HandoversTest, ARequestedElectionWaitsForThePreferredReplicaAndNoOther) {
     EXPECT_EQ(count(ElectionOutcome::elected, Cause::requested), 1U);
     decision.conclude(controller.image(), decision.response);
     EXPECT_EQ(decision.response.replica_election_results[0].partition_result[0].error_code, 0);
+}
+
+TEST_F(HandoversTest, ABrokerWithANewAddressSucceedsAFailedLeaderOnlyIfNoOtherCan) {
+    set_new_address(2, true);
+    commit(beat(1, epoch_of(1), /*fence=*/true));
+    EXPECT_EQ(leader(), 3);
+    commit(beat(3, epoch_of(3), /*fence=*/true));
+    EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(HandoversTest, ABrokerWithANewAddressSucceedsAStoppingLeaderOnlyToSaveRecords) {
+    set_new_address(2, true);
+    is_stopping = true;
+    const int64_t id = announce();
+    pass(4s);
+    heartbeat({{id, {2}}});
+    EXPECT_EQ(leader(), 1);
+    pass(1s);
+    heartbeat({{id, {2}}});
+    EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(HandoversTest, ABrokerWithANewAddressGetsNoPreferredOrNewPartition) {
+    set_new_address(2, true);
+    reassign({{2, 1, 3}});
+    EXPECT_EQ(elect_preferred().response.replica_election_results[0].partition_result[0].error_code,
+              wire_code(ErrorCode::preferred_leader_not_available));
+    EXPECT_TRUE(balance_leaders(controller.view(), true).empty());
+    create(assigned("new", {{0, {2, 3}}}));
+    EXPECT_EQ(partition("new", 0).leader, BrokerId{3});
+    create(assigned("alone", {{0, {2}}}));
+    EXPECT_EQ(partition("alone", 0).leader, BrokerId{2});
+}
+
+TEST_F(HandoversTest, AReassignmentToANewAddressEndsWhenClientsCanFindIt) {
+    set_new_address(2, true);
+    reassign({{2}});
+    Upkeep maintenance;
+    maintenance.begin_term(now);
+    EXPECT_TRUE(maintenance.next(controller, now).empty());
+    EXPECT_FALSE(heartbeat().is_pending);
+    set_new_address(2, false);
+    commit(maintenance.next(controller, now));
+    heartbeat({{announce(), {2}}});
+    EXPECT_EQ(partition("t", 0).replicas, std::vector{BrokerId{2}});
+    EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(HandoversTest, ALeaderWithANewAddressHandsOverToABrokerThatClientsFind) {
+    set_new_address(1, true);
+    Upkeep maintenance;
+    maintenance.begin_term(now);
+    commit(maintenance.next(controller, now));
+    heartbeat({{announce(), {2, 3}}});
+    EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(HandoversTest, AnAmendedRegistrationDoesNotEndAControlledShutdown) {
+    is_stopping = true;
+    announce();
+    set_new_address(1, false);
+    EXPECT_TRUE(controller.image().broker(BrokerId{1})->in_controlled_shutdown);
 }
 
 TEST_F(HandoversTest, AnOptionalMoveIsDroppedAndALateReportElectsNobody) {

@@ -210,6 +210,14 @@ TEST_F(MembershipTest, AnOlderProcessOfThisNodeIsWaitedForAndNamed) {
     EXPECT_TRUE(log_.has("another process that is registered as broker 1"));
 }
 
+TEST_F(MembershipTest, TheRejectionOfAStoppingControllerDoesNotEndTheStart) {
+    for (const ErrorCode code : {ErrorCode::request_timed_out, ErrorCode::unknown_server_error}) {
+        cluster_.registration = code;
+        bench_.runtime().spawn(forget_later(bench_.runtime(), cluster_));
+        EXPECT_TRUE(enter());
+    }
+}
+
 TEST_F(MembershipTest, WhatTheControllerRefusesForGoodEndsTheStart) {
     cluster_.registration = ErrorCode::inconsistent_cluster_id;
     const Status entered = enter();
