@@ -99,6 +99,21 @@ def generated(tree):
             yield page, 1, f"outdated: {' '.join(command)} > {page}"
 
 
+@rule("version")
+def typed_versions(tree):
+    """The name of an image or a package in the manual has the project's version, so a release cannot forget one."""
+    build = tree.by_path.get("CMakeLists.txt")
+    current = build and re.search(r"project\([^)]*VERSION (\S+)", build.text)
+    for page in tree.files if current else ():
+        if not page.path.endswith(".md") or page.path == "CHANGELOG.md":
+            continue
+        for number, line in enumerate(page.text.splitlines(), 1):
+            for version in re.findall(r"\bottla[:_-]v?(\d+\.\d+\.\d+)", line):
+                is_alias = f"docker tag ottla ottla:{version}" in page.text
+                if version != current[1] and not is_alias:
+                    yield page.path, number, f"this names version {version}, but the project has {current[1]}"
+
+
 @rule("adr-index")
 def adr_index(tree):
     index = tree.by_path.get("docs/adr/README.md")

@@ -170,6 +170,7 @@ BAD = {
         {"docs/x.md": "[y](y.md)\n"}, {"docs/x.md": "see `src/nowhere/x.h`\n"},
         {"docs/x.md": "[y](y.md#three)\n", "docs/y.md": "# One\n## Two\n"},
     ],
+    "version": [{"CMakeLists.txt": "project(x VERSION 0.2.0 )\n", "docs/x.md": "docker push ottla:0.1.0\n"}],
     "generated": [
         {"src/protocol/generate.py": "print('new')\n", "docs/PROTOCOL.md": "old\n"},
         {"src/protocol/generate.py": "raise SystemExit(1)\n", "docs/PROTOCOL.md": "old\n"},

@@ -97,6 +97,8 @@ recovery:
 
 # Whether `helm upgrade` may restart pods while another one is not ready. That can interrupt the cluster.
 restartWhileDegraded: false
+# What `helm upgrade` may turn off or reset: tls, users, acls, remoteStorage, external, schemaRegistry or retention.
+turnOff: []
 
 podDisruptionBudget:
   enabled: true
@@ -110,14 +112,17 @@ serviceMonitor:
   # release is enough.
   kafkaNames: false
 
-# A node sizes its threads and buffers by its limits.
+# A node sizes its threads and buffers by its limits. The memory request is the limit, unless you set one.
 resources:
-  requests: {cpu: 250m, memory: 512Mi}
+  requests: {cpu: 250m}
   limits: {memory: 2Gi}
 
 clusterDomain: cluster.local
-# How long the cluster's DNS may go on serving a pod's old address. A pod is ready no sooner after its start.
+# How long the cluster's DNS may go on serving a pod's old address, and how long clients cache it after that, as Java does.
+# A replaced pod leads partitions and is ready only after both.
 dnsCacheSeconds: 30
+clientDnsCacheSeconds: 30
+# For the node's shutdown. The chart adds the time for which a pod may wait for the others before that.
 terminationGracePeriodSeconds: 60
 podAnnotations: {}
 podLabels: {}

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Starts the node of one pod. It adds to server.properties what depends on the pod's ordinal and on its Secrets.
+# Starts the node of one pod. It adds to the settings what depends on the pod's ordinal and on its Secrets.
+# `start.sh check` only checks them. Pods of an earlier chart run this script too, if they restart during an upgrade.
 set -euo pipefail
 trap 'exit 143' TERM  # Process 1 ignores a signal that it has no handler for.
 
@@ -10,7 +11,9 @@ roles=broker
 listeners=CLIENT://:9092,INTERNAL://:9095
 advertised=CLIENT://$host:9092,INTERNAL://$host:9095
 
-if [[ -v EXTERNAL_ADDRESSES ]]; then
+printf '%s\n' "${SERVER_PROPERTIES-$(</mnt/shared/config/server.properties)}" >/tmp/server.properties
+
+if [[ -v EXTERNAL_ADDRESSES && -v HOST_IP ]]; then
     read -ra addresses <<<"$EXTERNAL_ADDRESSES"
     address=${addresses[ordinal]}
     if [[ $address == :* && $HOST_IP == *:* ]]; then address=[$HOST_IP]$address; fi
@@ -47,7 +50,7 @@ admin() { ottla "$@" --bootstrap-server "$host:9095" --command-config /mnt/share
 store_min_isr() {
     local variable=KAFKA_${1//./_} applied=/var/lib/kafka/data/chart.$1 value topics
     variable=${variable^^}
-    value=${!variable:-$(sed -n "s/^$1=//p" /mnt/shared/config/server.properties)}
+    value=${!variable:-$(sed -n "s/^$1=//p" /tmp/server.properties)}
     [[ -n $value && $value != "$(cat "$applied" 2>/dev/null)" ]] || return 0
     topics=$(admin topic list) || return
     if [[ $2 == brokers ]] || grep -q "^$3 " <<<"$topics"; then
@@ -85,15 +88,37 @@ follow_secrets() {
     done
 }
 
+# Versions before 0.6 lead as soon as they are in sync, while DNS still has the pod's old address. They do not record that
+# address either, so a newer version cannot tell that it has changed. In both cases the whole node waits.
+wait_for_dns() {
+    local recorded=/var/lib/kafka/data/chart.records.address
+    if [[ $(ottla version) == 'ottla 0.'[0-5].* ]]; then
+        rm -f $recorded
+    elif [[ -e $recorded || ! -d /var/lib/kafka/data/logs ]]; then
+        touch $recorded
+        return
+    fi
+    echo "waiting ${DNS_CACHE_SECONDS:-0} s until the cluster's DNS has this pod's address" >&2
+    sleep "${DNS_CACHE_SECONDS:-0}" & wait $!
+    [[ $(ottla version) == 'ottla 0.'[0-5].* ]] || touch $recorded
+}
+
 [[ ! -d /etc/ottla/tls ]] || update_keystore
+# The data is in a folder of the volume, beside its lost+found.
+node=(/tmp/server.properties --override "node.id=$ordinal" --override "process.roles=$roles"
+    --override "listeners=$listeners" --override "advertised.listeners=$advertised"
+    --override log.dirs=/var/lib/kafka/data/logs)
+[[ ${1-} != check ]] || exec ottla config check "${node[@]}"
+
+# In a new pod only, because /tmp outlasts the container.
+if [[ ! -e /tmp/checks.sh ]]; then
+    wait_for_dns
+    cat /mnt/shared/config/checks.sh >/tmp/checks.sh
+fi
 if [[ -d /etc/ottla/tls || -d /etc/ottla/users ]]; then follow_secrets & fi
 # An update reaches pod 0 last, when the others are in sync.
 if (( ordinal == 0 )); then store_settings & fi
 
-# The data is in a folder of the volume, beside its lost+found.
-node=(/mnt/shared/config/server.properties --override "node.id=$ordinal" --override "process.roles=$roles"
-    --override "listeners=$listeners" --override "advertised.listeners=$advertised"
-    --override log.dirs=/var/lib/kafka/data/logs)
 if [[ -v RESTORE_BROKERS ]]; then
     read -ra options <<<"${RESTORE_OPTIONS-}"
     # Like `ottla start`, it reads this file without the image's rules.

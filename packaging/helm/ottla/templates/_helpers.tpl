@@ -109,6 +109,7 @@ which never ran. Without access to Kubernetes (`helm template`), `lookup` finds 
   "offsets.topic.replication.factor" $copies
   "transaction.state.log.replication.factor" $copies
   "transaction.state.log.min.isr" $inSync
+  "ottla.address.change.delay.ms" (mul 1000 (include "ottla.addressSeconds" .))
   "ottla.allow.new.cluster" false
   "ottla.balancer.initial.mode" "full"
   "ottla.new.cluster.requires.all.voters" true
@@ -167,7 +168,7 @@ which never ran. Without access to Kubernetes (`helm template`), `lookup` finds 
 {{- end }}
 {{- end }}
 
-{{/* What the brokers' pods and the hook's pod share. */}}
+{{/* What the brokers' pods and the hooks' pods share. */}}
 {{- define "ottla.podBasics" -}}
 # A Service named kafka would become KAFKA_* variables, which are settings.
 enableServiceLinks: false
@@ -184,4 +185,49 @@ nodeSelector: {{- toYaml . | nindent 2 }}
 {{- with .Values.tolerations }}
 tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end }}
+
+{{/* Text as the value of a variable or an argument, in which Kubernetes would expand $(NAME). */}}
+{{- define "ottla.literal" -}}
+{{ replace "$" "$$" . | toJson }}
+{{- end }}
+
+{{/* The values of an older chart, which --reuse-values keeps, lack some keys. */}}
+{{- define "ottla.dnsCacheSeconds" -}}
+{{ hasKey .Values "dnsCacheSeconds" | ternary .Values.dnsCacheSeconds 30 | int }}
+{{- end }}
+
+{{/* How long clients may use the old address of a pod. */}}
+{{- define "ottla.addressSeconds" -}}
+{{ hasKey .Values "clientDnsCacheSeconds" | ternary .Values.clientDnsCacheSeconds 30 | add (include "ottla.dnsCacheSeconds" .) }}
+{{- end }}
+
+{{/* HOST:PORT for each pod, with spaces between them. An empty host stands for the pod's machine. */}}
+{{- define "ottla.externalAddresses" -}}
+{{- $external := .Values.external -}}
+{{- if and (or $external.hosts (eq $external.type "LoadBalancer")) (lt (len $external.hosts) (int .Values.replicas)) -}}
+  {{- fail "external.hosts needs a name or address for each replica" -}}
+{{- end -}}
+{{- $addresses := list -}}
+{{- range $ordinal := until (int .Values.replicas) -}}
+  {{- $host := "" -}}
+  {{- with $external.hosts }}{{ $host = index . $ordinal }}{{ end -}}
+  {{- if and (contains ":" $host) (not (hasPrefix "[" $host)) }}{{ $host = printf "[%s]" $host }}{{ end -}}
+  {{- $port := eq $external.type "NodePort" | ternary (add $external.firstNodePort $ordinal) $external.port -}}
+  {{- $addresses = printf "%s:%d" $host (int $port) | append $addresses -}}
+{{- end -}}
+{{- join " " $addresses -}}
+{{- end }}
+
+{{/* It changes when the external address of an existing pod does, but not when pods come or go. */}}
+{{- define "ottla.externalChecksum" -}}
+{{- $name := include "ottla.name" . -}}
+{{- $new := printf "%s " (include "ottla.externalAddresses" .) -}}
+{{- $old := printf "%s " (dig "data" "EXTERNAL_ADDRESSES" "" (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-startup" $name))) -}}
+{{- $live := dig "spec" "template" "metadata" "annotations" "checksum/external" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- if and $live (or (hasPrefix $old $new) (hasPrefix $new $old)) -}}
+  {{- $live -}}
+{{- else -}}
+  {{- list (splitList " " $new | first) .Values.external.hosts | toJson | sha256sum -}}
+{{- end -}}
 {{- end }}

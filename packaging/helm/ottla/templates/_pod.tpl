@@ -3,18 +3,27 @@
 {{- $name := include "ottla.name" . }}
 {{- $usesZone := and .Values.rack.fromZone (not (hasKey .Values.config "broker.rack")) }}
 {{- $readsNode := and $usesZone .Values.rack.kubectlImage }}
+{{- /* Long enough for another pod to start and become ready. */}}
+{{- $maxWait := add 60 (include "ottla.addressSeconds" .) }}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- with dig "limits" "memory" "" $resources }}
+  {{- $resources = merge $resources (dict "requests" (dict "memory" .)) }}
+{{- end }}
 metadata:
   labels:
     {{- include "ottla.selector" . | nindent 4 }}
     {{- with .Values.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations:
-    checksum/config: {{ print (include "ottla.properties" .) (.Files.Get "files/start.sh") | sha256sum | quote }}
+    checksum/config: {{ print (.Files.Get "files/start.sh") (.Files.Get "files/checks.sh") | sha256sum | quote }}
+    {{- if .Values.external.enabled }}
+    checksum/external: {{ include "ottla.externalChecksum" . | quote }}
+    {{- end }}
     {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   {{- include "ottla.podBasics" . | nindent 2 }}
   serviceAccountName: {{ include "ottla.serviceAccount" . }}
   automountServiceAccountToken: {{ not (empty $readsNode) }}
-  terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+  terminationGracePeriodSeconds: {{ add $maxWait .Values.terminationGracePeriodSeconds }}
   {{- with .Values.priorityClassName }}
   priorityClassName: {{ . | quote }}
   {{- end }}
@@ -38,7 +47,7 @@ spec:
     - name: zone
       image: {{ .Values.rack.kubectlImage | quote }}
       securityContext: {{- toYaml .Values.securityContext | nindent 8 }}
-      resources: {{- toYaml .Values.resources | nindent 8 }}
+      resources: {{- toYaml $resources | nindent 8 }}
       command:
         - sh
         - -c
@@ -54,8 +63,11 @@ spec:
       image: {{ include "ottla.image" . | quote }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       securityContext: {{- toYaml .Values.securityContext | nindent 8 }}
-      resources: {{- toYaml .Values.resources | nindent 8 }}
+      resources: {{- toYaml $resources | nindent 8 }}
       command: [bash, /mnt/shared/config/start.sh]
+      lifecycle:
+        preStop:
+          exec: {command: [bash, /tmp/checks.sh, stop]}
       terminationMessagePolicy: FallbackToLogsOnError
       envFrom:
         - configMapRef: {name: {{ $name }}-startup}
@@ -75,25 +87,15 @@ spec:
         - {name: CLUSTER_ID, value: {{ include "ottla.clusterId" . | quote }}}
         - {name: CONTROLLERS, value: {{ include "ottla.controllers" . | quote }}}
         - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: {{ include "ottla.voters" . | quote }}}
+        - {name: DNS_CACHE_SECONDS, value: {{ include "ottla.dnsCacheSeconds" . | quote }}}
+        - {name: MAX_WAIT_SECONDS, value: {{ $maxWait | quote }}}
+        # A pod keeps the settings of its own revision, also if it restarts in the middle of an update.
+        - {name: SERVER_PROPERTIES, value: {{ include "ottla.properties" . | trim | include "ottla.literal" }}}
         {{- if $usesZone }}
         - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
         {{- end }}
-        {{- with .Values.external }}
-        {{- if .enabled }}
-        {{- if and (or .hosts (eq .type "LoadBalancer")) (lt (len .hosts) (int $.Values.replicas)) }}
-          {{- fail "external.hosts needs a name or address for each replica" }}
-        {{- end }}
-        {{- $addresses := list }}
-        {{- range $ordinal := until (int $.Values.replicas) }}
-          {{- $host := "" }}
-          {{- with $.Values.external.hosts }}{{ $host = index . $ordinal }}{{ end }}
-          {{- if and (contains ":" $host) (not (hasPrefix "[" $host)) }}{{ $host = printf "[%s]" $host }}{{ end }}
-          {{- $port := eq $.Values.external.type "NodePort" | ternary (add $.Values.external.firstNodePort $ordinal) $.Values.external.port }}
-          {{- $addresses = printf "%s:%d" $host (int $port) | append $addresses }}
-        {{- end }}
-        - {name: EXTERNAL_ADDRESSES, value: {{ join " " $addresses | quote }}}
+        {{- if .Values.external.enabled }}
         - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
-        {{- end }}
         {{- end }}
         {{- with .Values.extraEnv }}{{ toYaml . | nindent 8 }}{{ end }}
       ports:
@@ -107,24 +109,20 @@ spec:
         {{- if (.Values.schemaRegistry).enabled }}
         - {name: registry, containerPort: 8081}
         {{- end }}
-      # Live also while the node recovers its logs or waits for the quorum.
-      {{- if (.Values.remoteStorage).location }}
-      # A restore runs before the node listens, and may take hours.
+      # start.sh may wait for DNS before the node listens, and a restore may take hours.
       startupProbe:
         httpGet: {path: /health/live, port: admin}
         periodSeconds: 2
-        failureThreshold: 43200
-      {{- end }}
+        failureThreshold: {{ (.Values.remoteStorage).location | empty | ternary $maxWait 43200 }}
+      # Live also while the node recovers its logs or waits for the quorum.
       livenessProbe:
         httpGet: {path: /health/live, port: admin}
         periodSeconds: 10
         timeoutSeconds: 10
         failureThreshold: 6
-      # Ready only when all its replicas are in sync. Rolling updates and evictions wait for that.
+      # Rolling updates, evictions and the bootstrap Service all go by this.
       readinessProbe:
-        httpGet: {path: /health/ready, port: admin}
-        # A pod catches up before the others can resolve its new address. They need that once the next pod stops.
-        initialDelaySeconds: {{ hasKey .Values "dnsCacheSeconds" | ternary .Values.dnsCacheSeconds 30 | int }}
+        httpGet: {path: "/health/ready?for=service", port: admin}
         periodSeconds: 2
         timeoutSeconds: 5
         failureThreshold: 2

@@ -1,4 +1,4 @@
-# A change of these files restarts the pods.
+# Pods of every revision mount these files.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,7 +7,12 @@ metadata:
   labels: {{- include "ottla.labels" . | nindent 4 }}
 data:
   start.sh: | {{- .Files.Get "files/start.sh" | trim | nindent 4 }}
-  server.properties: | {{- include "ottla.properties" . | trim | nindent 4 }}
+  checks.sh: | {{- .Files.Get "files/checks.sh" | trim | nindent 4 }}
+  {{- $properties := include "ottla.properties" . }}
+  {{- if include "ottla.hasOldPods" . }}
+    {{- $properties = dig "data" "server.properties" $properties (lookup "v1" "ConfigMap" .Release.Namespace (include "ottla.name" .)) }}
+  {{- end }}
+  server.properties: | {{- $properties | trim | nindent 4 }}
   node-client.properties: |
     # For commands in a pod, with the listener INTERNAL on port 9095.
     {{- if .Values.tls.secretName }}
@@ -18,7 +23,7 @@ data:
     ssl.truststore.location=/etc/ottla/tls/ca.crt
     {{- end }}
 ---
-# These settings matter only to a node that starts after a loss of volumes, so a change restarts no pod.
+# These settings matter only to a new node, or one that starts after a loss of volumes, so a change restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -30,6 +35,9 @@ data:
   KAFKA_OTTLA_ALLOW_NEW_CLUSTER: {{ .Values.allowNewCluster | quote }}
   {{- else }}
   KAFKA_OTTLA_ALLOW_NEW_CLUSTER: {{ include "ottla.isNew" . | default "false" | quote }}
+  {{- end }}
+  {{- if .Values.external.enabled }}
+  EXTERNAL_ADDRESSES: {{ include "ottla.externalAddresses" . | quote }}
   {{- end }}
   {{- with .Values.recovery.lostDirectories }}
   KAFKA_OTTLA_LOST_DIRECTORIES: {{ join "," . | quote }}

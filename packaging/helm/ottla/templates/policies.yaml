@@ -64,4 +64,6 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "ottla.selector" . | nindent 14 }}
+        - podSelector:
+            matchLabels: {{- include "ottla.selector" . | replace "component: broker" "component: check" | nindent 14 }}
 {{- end }}

@@ -26,8 +26,6 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
 spec:
-  # A broker serves while its replicas catch up, and all may be in that state. Clients retry one that is still starting.
-  publishNotReadyAddresses: true
   selector: {{- include "ottla.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092, targetPort: client}

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Updates, scaling and an operator's mistakes."""
+
+import contextlib
+import json
+import re
+import time
+
+from release import PODS, REPOSITORY, SECURE, Release
+
+MISSING_IMAGE = {"repository": REPOSITORY, "tag": "missing", "pullPolicy": "Never"}
+
+
+class Mistakes(Release):
+    def test_an_upgrade_repairs_an_installation_with_a_wrong_image(self):
+        self.assertNotEqual(self.deploy("--timeout=15s", image=MISSING_IMAGE, check=False).returncode, 0)
+        self.wait(lambda: "ErrImageNeverPull" in str(self.pods().get("ottla-0")))
+        self.deploy("--wait")
+        self.wait_ready()
+        self.write()
+
+    def test_a_wrong_setting_image_or_secret_reaches_no_pod(self):
+        self.deploy("--wait")
+        self.assertRegex(self.refusal(config={"num.partitions": "many"}), "settings are invalid.*num.partitions")
+        self.refusal("--timeout=15s", image=MISSING_IMAGE)
+        self.refusal("--timeout=15s", auth={"usersSecretName": "missing"})
+        self.assertIn("clusterId cannot change", self.refusal(clusterId="4L6g3nShT-eMCtK--X86sw"))
+        self.deploy(config={"num.partitions": 2})
+        self.wait_updated()
+
+    def test_a_pod_keeps_its_settings_while_an_update_has_halted(self):
+        self.deploy("--wait")
+        self.write()
+        self.deploy("--no-hooks", config={"num.partitions": "many"})
+        self.wait_logged("ottla-2", "num.partitions")
+        self.wait(lambda: "many" in self.output_in("ottla-0", "cat /mnt/shared/config/server.properties"))
+        self.kill_container("ottla-0")
+        self.wait_logged("ottla-0", "is ready")
+        self.kubectl("delete", "pod", "ottla-0")
+        self.wait_ready(PODS[:2])
+        self.helm("rollback", "ottla", "1", "--wait")
+        self.wait_ready()
+        self.assert_complete()
+
+    def test_forgotten_values_turn_nothing_off(self):
+        self.issue_certificate(1)
+        self.put_secret("users", admin="secret")
+        plain = dict(self.values)
+        self.deploy("--wait", replicas=1, config={"log.retention.hours": -1}, **SECURE)
+        self.values = plain | {"replicas": 1}
+        self.assertIn("drops the values for tls, users, acls, retention", self.refusal())
+        self.deploy("--wait", turnOff=["tls", "users", "acls", "retention"])
+
+    def test_all_pods_deleted_at_once_start_without_a_failure(self):
+        self.deploy("--wait")
+        self.write()
+        for options in (["--force"], [], ["--force"]):
+            self.kubectl("delete", "pods", *PODS, *options)
+            self.wait_ready()
+            restarts = [pod["status"]["containerStatuses"][0]["restartCount"] for pod in self.brokers().values()]
+            self.assertEqual(restarts, [0, 0, 0], [self.log(name, previous=True)[-400:] for name in PODS])
+        self.assert_complete()
+
+
+class Readiness(Release):
+    @contextlib.contextmanager
+    def cannot_fetch(self, name):
+        """Neither can the pods that replace it on its machine."""
+        pods = self.brokers()
+        network = pods.pop(name)["status"]["podIP"].rpartition(".")[0] + ".0/24"
+
+        def change(option):
+            for pod in pods.values():
+                rule = f"FORWARD -s {network} -d {pod['status']['podIP']} -p tcp --dport 9095 -j DROP"
+                self.cluster.run_on(pod["spec"]["nodeName"], "iptables", "-w", option, *rule.split())
+
+        change("-I")
+        yield
+        change("-D")
+
+    def test_an_update_and_evictions_wait_for_a_pod_that_is_not_in_sync(self):
+        self.deploy("--wait")
+        self.write()
+        brokers = json.loads(self.ottla("broker", "list", "--output", "json").stdout)
+        self.assertEqual(sorted(broker["rack"] for broker in brokers), ["zone-1", "zone-2", "zone-3"])
+        uids = self.uids()
+        self.deploy(config={"num.partitions": 3})
+        with self.cannot_fetch("ottla-2"):
+            self.wait(lambda: self.uids().get("ottla-2") not in (None, uids["ottla-2"]))
+            self.wait_logged("ottla-2", "is ready, serving")
+            self.assertNotEqual(self.helm("test", "ottla", check=False).returncode, 0)
+            self.assertFalse(self.evict("ottla-0", dry_run=True))
+            self.assertEqual((self.ready(), self.endpoints()), (PODS[:2], PODS[:2]))
+            self.assertEqual(self.uids()["ottla-1"], uids["ottla-1"])
+        self.wait_updated()
+        self.assert_complete()
+
+    def test_the_service_leads_to_a_pod_without_a_controller_and_to_one_if_none_is_ready(self):
+        self.deploy("--wait", clientDnsCacheSeconds=3000)
+        self.write()
+        with self.at_most(1):
+            self.kubectl("delete", "pods", *PODS[1:])
+            self.wait(lambda: "no active controller" in self.output_in("ottla-0", "ottla-ready"))
+            self.wait(lambda: "ottla-1" not in self.endpoints() and "ottla-2" not in self.endpoints())
+            # For longer than the probe needs to fail.
+            until = time.monotonic() + 15
+            self.wait(lambda: self.endpoints() != ["ottla-0"] or time.monotonic() > until)
+            self.assertEqual(self.endpoints(), ["ottla-0"])
+            self.assertIn("orders", self.output_in("ottla-0", "ottla topic list --bootstrap-server ottla:9092"))
+            self.kubectl("delete", "pod", "ottla-0")
+        for name in PODS:
+            self.wait_logged(name, "is ready, serving")
+            self.assertIn("has a new IP address", self.log(name))
+        self.wait(lambda: self.endpoints() == ["ottla-0"])
+        self.assert_complete()
+
+    def test_an_upgrade_or_rollback_restarts_no_pod_while_an_earlier_one_is_down(self):
+        self.deploy("--wait")
+        self.deploy("--wait", config={"num.partitions": 2})
+        with self.at_most(2):
+            self.kubectl("delete", "pod", "ottla-0")
+            self.deploy(podDisruptionBudget={"enabled": False})
+            self.assertIn("while ottla-0 is not ready", self.refusal(config={"num.partitions": 3}))
+            uids = self.uids()
+            self.assertNotEqual(self.helm("rollback", "ottla", "1", "--timeout=30s", check=False).returncode, 0)
+            self.assertEqual(self.uids(), uids)
+            self.deploy(config={"num.partitions": 3}, restartWhileDegraded=True)
+        self.wait(self.is_updated)
+
+
+class Scaling(Release):
+    def test_brokers_come_without_a_restart_and_go_only_when_they_are_empty(self):
+        self.deploy("--wait", external={"enabled": True, "firstNodePort": 31290})
+        uids = self.uids()
+        self.deploy("--wait", replicas=4)
+        self.assertLessEqual(uids.items(), self.uids().items())
+        self.write("--replication-factor", "3")
+        self.assertIn("removes broker 3", self.refusal(replicas=3))
+        self.assertNotEqual(self.helm("rollback", "ottla", "1", check=False).returncode, 0)
+        self.assertIn("removes broker 3", self.log("ottla-rollback-check"))
+        self.ottla("broker", "decommission", "3", "--execute")
+        self.deploy("--wait", replicas=3)
+        self.wait(lambda: self.uids() == uids)
+        self.assert_complete()
+
+    def test_it_grows_from_one_node(self):
+        self.deploy("--wait", replicas=1)
+        self.write()
+        self.ottla("txn", "describe", "any", check=False)  # Creates __transaction_state.
+        self.assertEqual([self.min_isr("orders"), self.min_isr("__transaction_state")], [1, 1])
+        self.assertIn(b"--replication-factor 3", self.deploy("--wait", replicas=3).stdout)
+        self.wait_logged("ottla-0", "stored min.insync.replicas=2 for topic")
+        self.wait_ready()
+        self.assertEqual([self.min_isr("orders"), self.min_isr("__transaction_state")], [2, 2])
+        self.ottla("topic", "reassign", "orders", "--replication-factor", "3", "--execute")
+        self.assert_complete()
+        self.assertIn("controllers cannot change", self.refusal(controllers=3))
+
+        with self.at_most(1):
+            self.kubectl("delete", "pods", *PODS[1:])
+            done = self.ottla("produce", "orders", "--timeout-ms", "3000", stdin=b"x\n", check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(b"min.insync.replicas", done.stderr)
+
+    def min_isr(self, topic):
+        return int(re.search(rb"min.insync.replicas +(\d)", self.ottla("config", "describe", "topic", topic).stdout)[1])
