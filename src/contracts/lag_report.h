@@ -32,6 +32,8 @@ struct GroupLags {
     /// In records. A group is left out while the lag of one of its partitions is unknown.
     std::map<std::string, int64_t> totals;
     size_t partitions = 0;
+    /// By group, the topics whose lag is in its total.
+    std::map<std::string, std::set<std::string>> topics{};
 };
 
 class LagReporter {

@@ -25,6 +25,14 @@ bool is_same_token(std::string_view a, std::string_view b) {
 }  // namespace
 
 std::optional<BasicCredentials> basic_credentials(const Request& request) {
+    // The console's own scheme. It encodes the user and the password apart, so that a user's name may have a colon.
+    if (const auto both = authorization(request, "ottla-password")) {
+        std::string_view rest = *both;
+        const auto user = from_base64(take_until(rest, ' '));
+        const auto password = from_base64(rest);
+        if (!user || !password) return std::nullopt;
+        return BasicCredentials{*user, *password};
+    }
     const auto decoded = from_base64(authorization(request, "basic").value_or(""));
     if (!decoded || !decoded->contains(':')) return std::nullopt;
     std::string_view password = *decoded;

@@ -7,4 +7,5 @@ ottla_module(schemas EXCEPTIONS COLD
         protobuf/descriptor_reader.cc protobuf/descriptor_writer.cc protobuf/encoder.cc protobuf/file.cc
         protobuf/linker.cc protobuf/normalizer.cc protobuf/parser.cc protobuf/printer.cc protobuf/protobuf_schema.cc
         protobuf/tokens.cc
+    UNIT warnings.cc
     LINK PkgConfig::protobuf PkgConfig::re2)

@@ -169,9 +169,10 @@ class TwoBrokers(unittest.TestCase):
             *(("History", {"spanMs": 60_000} | of) for of in ({}, {"topic": "jobs"}, {"group": "workers"})),
             ("DeadLetters", {"group": "workers"}),
             ("Trash", {}),
-            ("SetUser", {"name": "bob", "password": "hush-hush"}),
         ):
             self.assertEqual(call(name, params), 403, name)
+        user = {"name": "bob", "password": "hush-hush", "credentials": [{"mechanism": 1, "iterations": 4096}]}
+        self.assertEqual(call("SetUser", user)[0]["errorCode"], 31)
         self.assertEqual(call("UserRequest", {}, 2), 404)
         self.allow("describe", "cluster")
         self.assertIn("User:ANONYMOUS", clients("principal"))
@@ -184,8 +185,8 @@ class TwoBrokers(unittest.TestCase):
         self.allow("read", "topic:jobs")
         preview = call("DeadLetters", wanted)
         self.assertEqual(preview["counts"], [{"topic": "jobs", "cause": "expired", "records": 1, "missing": 0}])
-        wanted |= {"topic": preview["topic"], "ends": preview["ends"]}
-        self.assertEqual(call("Redrive", wanted), 403)
+        wanted |= {"topic": preview["topic"], "ends": preview["ends"], "run": "1"}
+        self.assertEqual(call("Redrive", wanted)["errorCode"], 29)
         self.allow("write", "topic:jobs")
         self.assertEqual([call("Redrive", wanted)["counts"] for _ in range(2)], [preview["counts"], []])
         self.assertEqual(ask(self.first, "group", "redrive", "workers", "--execute")[0]["records"], 2)

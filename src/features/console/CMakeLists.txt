@@ -4,7 +4,8 @@ ottla_module(console PROTOCOL COLD
         schema_calls.cc recent_rates.cc traffic_history.cc
     UNIT command_calls.cc history_calls.cc queue_calls.cc user_client.cc
         history/cluster_events.cc history/event_log.cc history/fault_watcher.cc history/history_file.cc
-        history/history_store.cc history/node_sampler.cc history/recorder.cc history/time_series.cc)
+        history/history_store.cc history/node_sampler.cc history/recorder.cc history/time_series.cc
+    UNIT filtered_calls.cc preview_calls.cc)
 
 file(GLOB assets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/assets/*)
 list(APPEND assets ${CHART_JS})

@@ -19,7 +19,7 @@ Status check_node_access(const broker::Services& services,
         return fail(ErrorCode::policy_violation,
                     "a listener of this node has authentication, so its console requires a login");
     }
-    if (reach == Reach::write && !settings.flag(setting::kOttlaConsoleWritable)) {
+    if (reach >= Reach::preview && !settings.flag(setting::kOttlaConsoleWritable)) {
         return fail(ErrorCode::policy_violation,
                     "the console is read-only (ottla.console.writable)");
     }

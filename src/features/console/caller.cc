@@ -9,8 +9,11 @@ namespace ottla::console {
 
 constexpr std::string_view kClientId = "ottla-console";
 
-Caller::Caller(server::Frontend& frontend, const broker::ConsoleCall& call)
-    : frontend_(frontend), call_(call), client_(frontend, call, kClientId) {}
+Caller::Caller(server::Frontend& frontend, const broker::ConsoleCall& call, bool is_remote_browser)
+    : frontend_(frontend),
+      call_(call),
+      is_remote_browser_(is_remote_browser),
+      client_(frontend, call, kClientId) {}
 
 controller::Asker Caller::identity() const {
     return {.principal = client_.session().principal,
@@ -18,9 +21,15 @@ controller::Asker Caller::identity() const {
             .host = client_.session().peer.host};
 }
 
-bool Caller::may_describe(security::ResourceType type, std::string_view name) const {
-    return services().metadata.access().allow(client_.session().actor(),
-                                              security::Operation::describe, type, name);
+bool Caller::may(security::Operation operation,
+                 security::ResourceType type,
+                 std::string_view name) const {
+    return services().metadata.access().allow(actor(), operation, type, name);
+}
+
+bool Caller::may_see_settings() const {
+    return !is_remote_browser_ && may(security::Operation::describe_configs,
+                                      security::ResourceType::cluster, security::kCluster);
 }
 
 Result<metadata::TopicPtr> Caller::topic_in(const Json& params) const {
@@ -33,19 +42,32 @@ Result<metadata::TopicPtr> Caller::topic_in(const Json& params) const {
     return topic;
 }
 
-Task<Result<std::string>> Caller::send_json(protocol::ApiKey key,
-                                            int16_t version,
-                                            const Json& fields) {
-    using protocol::MessageKind;
+Result<Buffer> request_from_json(protocol::ApiKey key,
+                                 int16_t version,
+                                 const Json& fields,
+                                 bool validates_only) {
     protocol::AnyMessage request(
-        *protocol::find_message(MessageKind::request, static_cast<int16_t>(key)));
-    CO_TRY_STATUS(protocol::fill_from_json(fields, request.layout(), request.get()));
+        *protocol::find_message(protocol::MessageKind::request, static_cast<int16_t>(key)));
+    TRY_STATUS(protocol::fill_from_json(fields, request.layout(), request.get()));
+    if (validates_only) {
+        TRY(const Json only, Json::parse(R"({"validateOnly": true})"));
+        TRY_STATUS(protocol::fill_from_json(only, request.layout(), request.get()));
+    }
     if (key == protocol::ApiKey::metadata) {
         auto& metadata = protocol::member<protocol::MetadataRequest>(request.get());
         metadata.allow_auto_topic_creation = false;
-        if (!metadata.topics) co_return fail(ErrorCode::invalid_request, "topics must be named");
+        if (!metadata.topics) return fail(ErrorCode::invalid_request, "topics must be named");
     }
-    CO_TRY(Buffer body, co_await send(key, version, request.encode(version).flatten()));
+    return request.encode(version).flatten();
+}
+
+Task<Result<std::string>> Caller::send_json(protocol::ApiKey key,
+                                            int16_t version,
+                                            const Json& fields,
+                                            bool validates_only) {
+    using protocol::MessageKind;
+    CO_TRY(Buffer body, request_from_json(key, version, fields, validates_only));
+    CO_TRY(body, co_await send(key, version, std::move(body)));
     const auto* row = protocol::find_message(MessageKind::response, static_cast<int16_t>(key));
     CO_TRY(const auto response, protocol::AnyMessage::decode(*row, version, std::move(body)));
     co_return response.json(version);

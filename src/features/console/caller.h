@@ -14,10 +14,16 @@
 
 namespace ottla::console {
 
+/// The body of a request, from the field names of Kafka's message definitions. `validates_only` sets the field of that name.
+Result<Buffer> request_from_json(protocol::ApiKey key,
+                                 int16_t version,
+                                 const Json& fields,
+                                 bool validates_only = false);
+
 class Caller {
 public:
     /// `call` outlives it.
-    Caller(server::Frontend& frontend, const broker::ConsoleCall& call);
+    Caller(server::Frontend& frontend, const broker::ConsoleCall& call, bool is_remote_browser);
 
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::Services& services() const { return frontend_.services(); }
@@ -27,7 +33,14 @@ public:
     /// The user, for requests to the active controller.
     [[nodiscard]] controller::Asker identity() const;
     /// For calls that only filter what they list, which the audit log does not record.
-    [[nodiscard]] bool may_describe(security::ResourceType type, std::string_view name) const;
+    [[nodiscard]] bool may(security::Operation operation,
+                           security::ResourceType type,
+                           std::string_view name) const;
+    [[nodiscard]] bool may_describe(security::ResourceType type, std::string_view name) const {
+        return may(security::Operation::describe, type, name);
+    }
+    /// Whether a response may quote the cluster's settings and ACLs.
+    [[nodiscard]] bool may_see_settings() const;
     /// The topic that `params` names. Only a user who may describe it learns whether it exists.
     [[nodiscard]] Result<metadata::TopicPtr> topic_in(const Json& params) const;
 
@@ -35,12 +48,16 @@ public:
     Task<Result<Buffer>> send(protocol::ApiKey key, int16_t version, Buffer body) {
         return client_.send(key, version, std::move(body));
     }
-    /// The same in JSON, with the field names of Kafka's message definitions.
-    Task<Result<std::string>> send_json(protocol::ApiKey key, int16_t version, const Json& fields);
+    /// The same in JSON. See `request_from_json`.
+    Task<Result<std::string>> send_json(protocol::ApiKey key,
+                                        int16_t version,
+                                        const Json& fields,
+                                        bool validates_only);
 
 private:
     server::Frontend& frontend_;
     const broker::ConsoleCall& call_;
+    const bool is_remote_browser_;
     web::LocalClient client_;
 };
 

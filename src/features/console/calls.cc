@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/console/calls.h"
 
+#include <fmt/format.h>
+
+#include "base/uuid.h"
 #include "features/console/change_log.h"
-#include "features/console/mirror_calls.h"
 #include "features/console/user_client.h"
 #include "web/forwarded_calls.h"
 
@@ -15,13 +17,13 @@ using protocol::ApiKey;
 struct CallRow {
     std::string_view name;
     Reach reach;
-    /// Null for a Kafka request.
+    /// Null for a Kafka request. In a preview, that request only validates.
     JsonTask (*own)(Calls& calls, Caller& caller, const Json& params);
     ApiKey api{};
     int16_t version = 0;
 };
 
-// FindCoordinator is not among them, because it can create a topic.
+// FindCoordinator is not among them, because it can create a topic. tests/integration/console_rights_test.py runs every row.
 constexpr CallRow kCalls[] = {
     {"Node", Reach::describe, call_node},
     {"Health", Reach::describe, call_health},
@@ -38,13 +40,13 @@ constexpr CallRow kCalls[] = {
     {"Subjects", Reach::describe, call_subjects},
     {"Subject", Reach::read, call_subject},
     {"SchemaDifference", Reach::read, call_schema_difference},
-    {"Metadata", Reach::describe, nullptr, ApiKey::metadata, 9},
+    {"Metadata", Reach::describe, nullptr, ApiKey::metadata, 10},
     {"ListOffsets", Reach::describe, nullptr, ApiKey::list_offsets, 7},
     {"DescribeQuorum", Reach::describe, nullptr, ApiKey::describe_quorum, 1},
     {"ListPartitionReassignments", Reach::describe, nullptr, ApiKey::list_partition_reassignments,
      0},
     {"ListGroups", Reach::describe, nullptr, ApiKey::list_groups, 5},
-    {"DescribeGroups", Reach::describe, nullptr, ApiKey::describe_groups, 6},
+    {"DescribeGroups", Reach::describe, call_describe_groups},
     {"ConsumerGroupDescribe", Reach::describe, nullptr, ApiKey::consumer_group_describe, 1},
     {"ShareGroupDescribe", Reach::describe, nullptr, ApiKey::share_group_describe, 1},
     {"StreamsGroupDescribe", Reach::describe, nullptr, ApiKey::streams_group_describe, 1},
@@ -82,6 +84,18 @@ constexpr CallRow kCalls[] = {
     {"RegisterSchema", Reach::write, call_register_schema},
     {"AlterClientQuotas", Reach::write, nullptr, ApiKey::alter_client_quotas, 1},
     {"CreatePartitions", Reach::write, nullptr, ApiKey::create_partitions, 3},
+    {"Rights", Reach::describe, call_rights},
+    {"CountRecords", Reach::preview, call_count_records},
+    {"CheckAlterClientQuotas", Reach::preview, nullptr, ApiKey::alter_client_quotas, 1},
+    {"CheckAlterConfigs", Reach::preview, nullptr, ApiKey::incremental_alter_configs, 1},
+    {"CheckCreateAcls", Reach::preview, call_check_create_acls},
+    {"CheckCreatePartitions", Reach::preview, nullptr, ApiKey::create_partitions, 3},
+    {"CheckCreateTopics", Reach::preview, nullptr, ApiKey::create_topics, 7},
+    {"CheckDeleteRecords", Reach::preview, call_check_delete_records},
+    {"CheckDeleteTopic", Reach::preview, call_check_delete_topic},
+    {"CheckProduce", Reach::preview, call_check_produce},
+    {"CheckRegisterSchema", Reach::preview, call_check_register_schema},
+    {"CheckUndelete", Reach::preview, call_check_undelete},
 };
 
 const CallRow* find_call(std::string_view name) {
@@ -92,6 +106,26 @@ const CallRow* find_call(std::string_view name) {
 }
 
 constexpr size_t kMaxParamsBytes = 256UZ * 1024;
+
+/// Kafka's requests know topics by name, but a change is meant for the topics that its preview saw.
+Status check_previewed_topics(const Caller& caller, const Json& params) {
+    const Json* const previewed = params.find("previewed");
+    if (previewed == nullptr) return {};
+    for (const Json& one : previewed->items()) {
+        TRY(const metadata::TopicPtr topic, caller.topic_in(one));
+        if (to_string(topic->id) == one.text("id")) continue;
+        return fail(
+            ErrorCode::inconsistent_topic_id,
+            fmt::format("topic {} was deleted and created again since the preview", topic->name));
+    }
+    return {};
+}
+
+JsonTask run_row(const CallRow& row, Calls& calls, Caller& caller, const Json& params) {
+    CO_TRY_STATUS(check_previewed_topics(caller, params));
+    if (row.own != nullptr) co_return co_await row.own(calls, caller, params);
+    co_return co_await caller.send_json(row.api, row.version, params, row.reach == Reach::preview);
+}
 
 Task<Status> add_author(history::Recorder& recorder, broker::AuthoredChange change) {
     recorder.add_author(std::move(change));
@@ -151,10 +185,8 @@ Task<Result<std::string>> Calls::run(broker::ConsoleCall call) {
     if (!params || params->kind() != Json::Kind::object) {
         co_return fail(ErrorCode::invalid_request, "the parameters must be a JSON object");
     }
-    Caller caller(frontend_, call);
-    JsonTask running = row->own != nullptr ? row->own(*this, caller, *params)
-                                           : caller.send_json(row->api, row->version, *params);
-    Result<std::string> result = co_await std::move(running);
+    Caller caller(frontend_, call, params->find(kIsRemoteParameter) != nullptr);
+    Result<std::string> result = co_await run_row(*row, *this, caller, *params);
     if (row->reach == Reach::write) record_change(caller, row->name, *params, result);
     co_return result;
 }

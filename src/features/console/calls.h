@@ -2,8 +2,8 @@
 // Calls: the console's API on one node. A call has a name and JSON parameters, and returns JSON. Most are Kafka requests
 // of the same name; the others are declared below. The browser decides which node runs a call.
 //
-// Invariant: only the calls in the table of calls.cc exist, and none whose Reach is `describe` or `read` changes anything.
-// Every other call that runs gets an audit entry.
+// Invariant: only the calls in the table of calls.cc exist, and only those whose Reach is `write` change anything. Each
+// of those that runs gets an audit entry. No call runs if a topic in its parameter `previewed` has another id by now.
 // Calls run on shard 0. The instances on other shards only pass forwarded calls there.
 #pragma once
 
@@ -84,8 +84,10 @@ JsonTask call_clients(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_trash(Calls& calls, Caller& caller, const Json& params);
 /// Brings the topic `id` back as `name`, if that loses nothing.
 JsonTask call_undelete(Calls& calls, Caller& caller, const Json& params);
-/// Gives the SCRAM user `name` this `password`.
+JsonTask call_check_undelete(Calls& calls, Caller& caller, const Json& params);
+/// Gives the `credentials` of the SCRAM user `name` this `password`. Each has a mechanism and iterations, and gets a result.
 JsonTask call_set_user(Calls& calls, Caller& caller, const Json& params);
+/// Removes those `credentials`.
 JsonTask call_delete_user(Calls& calls, Caller& caller, const Json& params);
 
 // queue_calls.cc
@@ -93,7 +95,7 @@ JsonTask call_delete_user(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_queue_backlogs(Calls& calls, Caller& caller, const Json& params);
 /// The preview of a redrive of `group`, optionally for one `cause`.
 JsonTask call_dead_letters(Calls& calls, Caller& caller, const Json& params);
-/// Carries it out, with the `topic` and the `ends` of the preview. It is repeated until it is complete.
+/// Carries it out, with the `topic` and the `ends` of the preview. It is repeated with the same `run` until it is complete.
 JsonTask call_redrive(Calls& calls, Caller& caller, const Json& params);
 
 // cluster_calls.cc
@@ -129,11 +131,29 @@ JsonTask call_subject(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params);
 /// Registers `draft` with the type and the references of the version `old`.
 JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params);
+/// The mode of the subject, and its version that has this schema already, or 0.
+JsonTask call_check_register_schema(Calls& calls, Caller& caller, const Json& params);
+
+// filtered_calls.cc
+JsonTask call_describe_groups(Calls& calls, Caller& caller, const Json& params);
+/// The report of `ottla mirror describe` for `name`, or without one that of `ottla mirror list`.
+JsonTask call_mirrors(Calls& calls, Caller& caller, const Json& params);
+
+// preview_calls.cc
+/// Whether the user has each of the `rights`: an `operation` on the resource with a `type` and a `name`, or on any one.
+JsonTask call_rights(Calls& calls, Caller& caller, const Json& params);
+/// Counts the records in ranges of `partitions` for half a second, without transaction markers.
+JsonTask call_count_records(Calls& calls, Caller& caller, const Json& params);
+JsonTask call_check_delete_records(Calls& calls, Caller& caller, const Json& params);
+/// It also says how long `topic` would stay in the trash.
+JsonTask call_check_delete_topic(Calls& calls, Caller& caller, const Json& params);
+JsonTask call_check_create_acls(Calls& calls, Caller& caller, const Json& params);
 
 // produce_calls.cc; bytes are in base64
 /// The partition of `topic` that Java's producer chooses for `key`.
 JsonTask call_partition_of_key(Calls& calls, Caller& caller, const Json& params);
 /// Writes `key`, `value` and `headers` to `partition` of `topic`, with acks=all.
 JsonTask call_produce(Calls& calls, Caller& caller, const Json& params);
+JsonTask call_check_produce(Calls& calls, Caller& caller, const Json& params);
 
 }  // namespace ottla::console

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that describe the node and its topics. Rows of long lists are arrays, to keep 10,000 topics small.
+#include <algorithm>
+#include <array>
+#include <set>
+
 #include "base/json_writer.h"
 #include "config/internal_topic_names.h"
 #include "contracts/partition_state.h"
@@ -7,6 +11,7 @@
 
 #include "config/topic_config.h"
 #include "features/console/recent_rates.h"
+#include "health/backup.h"
 #include "metadata/balancer_state.h"
 
 namespace ottla::console {
@@ -14,6 +19,9 @@ namespace ottla::console {
 namespace {
 
 using security::ResourceType;
+
+constexpr std::string_view kHiddenText =
+    "its text may quote settings or ACLs, which you may not see here; see `ottla cluster health`";
 
 void write_broker(const metadata::Broker& node,
                   bool is_leaving,
@@ -28,16 +36,44 @@ void write_broker(const metadata::Broker& node,
     out.close(']').close('}');
 }
 
-void write_conditions(const std::vector<health::Condition>& conditions,
-                      bool with_details,
+/// The text of a condition of any other kind may quote settings and ACLs.
+bool may_see_text(const Caller& caller, std::string_view kind) {
+    constexpr std::array kPlainKinds{"certificate", "clock", "coordinator", "disk",
+                                     "process",     "queue", "redundancy",  "storage"};
+    if (std::ranges::count(kPlainKinds, kind) > 0) return true;
+    // A mirror's findings also quote the settings of topics.
+    return caller.may_see_settings() &&
+           (kind != "mirror" || caller.may(security::Operation::describe_configs,
+                                           ResourceType::topic, security::kEverything));
+}
+
+void write_conditions(const Caller& caller,
+                      const std::vector<health::Condition>& conditions,
                       JsonWriter& out) {
+    std::set<std::pair<std::string_view, int8_t>> hidden;
     out.key("conditions").open('[');
     for (const health::Condition& condition : conditions) {
-        if (!with_details) break;
+        if (!caller.may_describe(ResourceType::cluster, security::kCluster)) break;
+        const bool has_text = may_see_text(caller, condition.kind);
+        if (!has_text && !hidden.emplace(condition.kind, condition.severity).second) continue;
         out.open('{').key("state").text(health::verdict_name(health::severity_of(condition)));
-        out.key("title").text(condition.text).key("advice").text(condition.advice).close('}');
+        out.key("title").text(has_text ? condition.text
+                                       : "there is a problem of the kind " + condition.kind);
+        out.key("advice").text(has_text ? condition.advice : std::string(kHiddenText)).close('}');
     }
     out.close(']');
+}
+
+/// The check `nodes` repeats the faults among the conditions, and `backup` is made of conditions.
+bool may_see_reason(const Caller& caller,
+                    const health::Check& check,
+                    const health::Assessment& assessment) {
+    if (check.what == health::kBackupCheck) return may_see_text(caller, check.what);
+    return check.what != "nodes" ||
+           std::ranges::all_of(assessment.conditions, [&caller](const health::Condition& one) {
+               return health::severity_of(one) == health::Verdict::good ||
+                      may_see_text(caller, one.kind);
+           });
 }
 
 }  // namespace
@@ -58,10 +94,11 @@ JsonTask call_health(Calls& calls, Caller& caller, const Json& /*params*/) {
             .text(check.what)
             .key("state")
             .text(health::verdict_name(check.verdict));
-        out.key("title").text(check.title).key("why").text(has_details ? check.why : "");
+        const bool has_reason = has_details && may_see_reason(caller, check, assessment);
+        out.key("title").text(check.title).key("why").text(has_reason ? check.why : "");
         out.key("advice").text(check.advice).close('}');
     }
-    write_conditions(assessment.conditions, has_details, out.close(']'));
+    write_conditions(caller, assessment.conditions, out.close(']'));
     co_return out.close('}').take();
 }
 
@@ -74,7 +111,7 @@ JsonTask call_node(Calls& calls, Caller& caller, const Json& /*params*/) {
     std::vector<std::string> reasons = report.node.why_not_ready();
     out.key("ready").flag(reasons.empty());
     if (!has_details) reasons.clear();
-    write_conditions(report.node.conditions(), has_details, out.key("reasons").list(reasons));
+    write_conditions(caller, report.node.conditions(), out.key("reasons").list(reasons));
     out.key("metrics").text(has_details ? report.metrics : "").key("brokers").open('[');
     const auto leaving = metadata::decommissioned_brokers(caller.services().metadata.image());
     for (const auto& [id, known] : caller.services().metadata.image().brokers) {

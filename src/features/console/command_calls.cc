@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that do what `ottla client list`, `topic trash`, `topic undelete` and `user` do, with the same client code.
 #include <array>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/coordinator_topics.h"
 #include "base/json_writer.h"
@@ -19,15 +21,18 @@ namespace ottla::console {
 namespace {
 
 JsonTask undelete(UserClient& user, Uuid id, client::UndeleteOptions options) {
-    CO_TRY(const auto survey, co_await client::survey_trash(user.client(), id, user.deadline()));
+    // A preview does not keep the topic in the trash.
+    const Uuid held = options.validates_only ? Uuid() : id;
+    CO_TRY(const auto survey, co_await client::survey_trash(user.client(), held, user.deadline()));
     const auto found = survey.topics.find(id);
     if (found == survey.topics.end() || found->second.state != TrashState::deleted)
         co_return fail(ErrorCode::not_found, "the topic is no longer in the trash");
     const client::TrashedTopic& topic = found->second;
     if (options.name != topic.name && find_system_topic(options.name) != nullptr)
         co_return fail(ErrorCode::invalid_request, "that is the name of an internal topic");
-    options.validates_only = true;
+    const bool validates_only = std::exchange(options.validates_only, true);
     CO_TRY_STATUS(co_await client::undelete_topic(user.client(), topic, options, user.deadline()));
+    if (validates_only) co_return "{}";
     std::string warning;
     if (options.name == topic.name) {
         const auto aborted =
@@ -41,29 +46,54 @@ JsonTask undelete(UserClient& user, Uuid id, client::UndeleteOptions options) {
     co_return JsonWriter().open('{').key("warning").text(warning).close('}').take();
 }
 
-/// For both mechanisms, so that no old password stays valid.
-JsonTask set_password(UserClient& user, std::string name, std::string password) {
-    client::Users users(user.client());
-    for (const auto mechanism :
-         {security::ScramMechanism::sha256, security::ScramMechanism::sha512}) {
-        const client::UserCredential credential{name, mechanism, security::kLeastIterations};
-        CO_TRY_STATUS(co_await users.set(credential, password, user.deadline()));
-    }
-    co_return "{}";
+JsonTask run_undelete(Calls& calls, Caller& caller, const Json& params, bool validates_only) {
+    const Uuid id = parse_uuid(params.text("id").value_or("")).value_or(Uuid());
+    if (id.is_zero()) co_return fail(ErrorCode::invalid_request, "id must be a topic id");
+    client::UndeleteOptions options;
+    options.validates_only = validates_only;
+    CO_TRY(options.name, name_in(params, "name"));
+    UserClient user(caller, calls.node_view());
+    co_return co_await user.finish(undelete(user, id, std::move(options)));
 }
 
-JsonTask delete_user(UserClient& user, std::string name) {
-    client::Users users(user.client());
-    bool has_deleted = false;
-    for (const auto mechanism :
-         {security::ScramMechanism::sha256, security::ScramMechanism::sha512}) {
-        const Status removed = co_await users.remove(name, mechanism, user.deadline());
-        if (!removed && removed.error().code != ErrorCode::resource_not_found)
-            co_return std::unexpected(removed.error());
-        has_deleted = has_deleted || removed;
+Result<std::vector<client::UserCredential>> credentials_in(const Json& params) {
+    TRY(const std::string name, name_in(params, "name"));
+    const auto invalid = [] {
+        return fail(ErrorCode::invalid_request,
+                    "credentials must have one or two mechanisms, with 4,096 to 16,384 iterations");
+    };
+    const Json* const given = params.find("credentials");
+    if (given == nullptr || given->items().empty() || given->items().size() > 2) return invalid();
+    std::vector<client::UserCredential> credentials;
+    for (const Json& one : given->items()) {
+        const int64_t mechanism = one.integer("mechanism").value_or(0);
+        const int64_t iterations = one.integer("iterations").value_or(0);
+        if ((mechanism != 1 && mechanism != 2) || iterations < security::kLeastIterations ||
+            iterations > security::kMostIterations)
+            return invalid();
+        credentials.push_back({name, static_cast<security::ScramMechanism>(mechanism),
+                               static_cast<int32_t>(iterations)});
     }
-    if (!has_deleted) co_return fail(ErrorCode::not_found, "this user does not exist");
-    co_return "{}";
+    return credentials;
+}
+
+/// Without a password, it removes them. A request can change only one credential of a user, but one call changes all,
+/// because the first change may end the caller's own session.
+JsonTask change_credentials(UserClient& user,
+                            std::vector<client::UserCredential> credentials,
+                            std::optional<std::string> password) {
+    client::Users users(user.client());
+    const Instant deadline = user.deadline();
+    JsonWriter out;
+    out.open('[');
+    for (const client::UserCredential& one : credentials) {
+        Task<Status> changing = password ? users.set(one, *password, deadline)
+                                         : users.remove(one.user, one.mechanism, deadline);
+        const Status changed = co_await std::move(changing);
+        out.open('{').key("errorCode").number(changed ? 0 : wire_code(changed.error().code));
+        out.key("errorMessage").text(changed ? "" : changed.error().detail).close('}');
+    }
+    co_return out.close(']').take();
 }
 
 }  // namespace
@@ -122,25 +152,25 @@ JsonTask call_trash(Calls& calls, Caller& caller, const Json& /*params*/) {
 }
 
 JsonTask call_undelete(Calls& calls, Caller& caller, const Json& params) {
-    const Uuid id = parse_uuid(params.text("id").value_or("")).value_or(Uuid());
-    if (id.is_zero()) co_return fail(ErrorCode::invalid_request, "id must be a topic id");
-    client::UndeleteOptions options;
-    CO_TRY(options.name, name_in(params, "name"));
-    UserClient user(caller, calls.node_view());
-    co_return co_await user.finish(undelete(user, id, std::move(options)));
+    return run_undelete(calls, caller, params, /*validates_only=*/false);
+}
+
+JsonTask call_check_undelete(Calls& calls, Caller& caller, const Json& params) {
+    return run_undelete(calls, caller, params, /*validates_only=*/true);
 }
 
 JsonTask call_set_user(Calls& calls, Caller& caller, const Json& params) {
-    CO_TRY(std::string name, name_in(params, "name"));
+    CO_TRY(auto credentials, credentials_in(params));
     CO_TRY(std::string password, name_in(params, "password"));
     UserClient user(caller, calls.node_view());
-    co_return co_await user.finish(set_password(user, std::move(name), std::move(password)));
+    co_return co_await user.finish(
+        change_credentials(user, std::move(credentials), std::move(password)));
 }
 
 JsonTask call_delete_user(Calls& calls, Caller& caller, const Json& params) {
-    CO_TRY(std::string name, name_in(params, "name"));
+    CO_TRY(auto credentials, credentials_in(params));
     UserClient user(caller, calls.node_view());
-    co_return co_await user.finish(delete_user(user, std::move(name)));
+    co_return co_await user.finish(change_credentials(user, std::move(credentials), std::nullopt));
 }
 
 }  // namespace ottla::console

@@ -59,6 +59,15 @@ http::Response json_response(const Result<std::string>& result) {
     return secured(http::make_response(http_status(result.error().code), out.take(), http::kJson));
 }
 
+/// A text that is no JSON object does not become one.
+std::string marked_as_remote(std::string params) {
+    const size_t open = params.find('{');
+    const size_t next = params.find_first_not_of(" \t\r\n", open + 1);
+    if (open == std::string::npos || next == std::string::npos) return params;
+    return params.insert(
+        next, fmt::format("\"{}\":true{}", kIsRemoteParameter, params[next] == '}' ? "" : ","));
+}
+
 }  // namespace
 
 Console::Console(const broker::Services& services, Calls& calls, const broker::NodeView& node_view)
@@ -193,7 +202,9 @@ JsonTask Console::run_call(const http::Request& request) {
     CO_TRY_STATUS(check_call(request, *reach, user.has_value()));
     broker::ConsoleCall call;
     call.name = request.captures.front();
-    call.params = Buffer::copy_of(std::string_view(request.body));
+    const bool may_read = check_call(request, Reach::read, user.has_value()).has_value();
+    const std::string params = may_read ? request.body : marked_as_remote(request.body);
+    call.params = Buffer::copy_of(std::string_view(params));
     call.user = user.value_or("");
     call.is_authenticated = user.has_value();
     call.client_host = request.peer.address;
@@ -219,12 +230,13 @@ JsonTask Console::forward(BrokerId node, broker::ConsoleCall call) {
     }
     const Endpoint address{at->host, at->port};
     Runtime& runtime = services_.ports.runtime;
-    CO_TRY(client::Connection* const connection,
-           co_await peers_.to(address, runtime.now() + kConnectTimeout));
+    const auto connection = co_await peers_.to(address, runtime.now() + kConnectTimeout);
+    // With this code, the page knows that a change was not made.
+    if (!connection) co_return fail(ErrorCode::broker_not_available, connection.error().detail);
     protocol::DescribeClusterRequest request;
     request.console_call = std::move(call);
     CO_TRY(const auto response,
-           co_await connection->call(std::move(request), runtime.now() + kForwardTimeout));
+           co_await (*connection)->call(std::move(request), runtime.now() + kForwardTimeout));
     const broker::ConsoleResult& result = response.console_result;
     if (response.error_code != 0) {
         co_return fail(

@@ -2,13 +2,16 @@
 // The calls that return what history::Recorder has. The page puts the brokers' results together.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <functional>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <string>
 #include <vector>
 
+#include "base/coordinator_topics.h"
 #include "base/json_writer.h"
 #include "base/time_slice.h"
 #include "controller/refusal.h"
@@ -93,6 +96,21 @@ Task<> write_events(const history::EventLog& log,
     out.close(']');
 }
 
+/// A group's lag is a sum over its `topics`. If they are unknown, any topic may be among them.
+Task<bool> is_lag_hidden(const Caller& caller, std::optional<std::vector<std::string>> topics) {
+    const auto is_visible = [&caller](const std::string& name) {
+        return caller.may_describe(security::ResourceType::topic, name);
+    };
+    if (topics) co_return !std::ranges::all_of(*topics, is_visible);
+    const metadata::ImagePtr image = caller.services().metadata.image_pointer();
+    TimeSlice slice(caller.runtime());
+    for (const auto& [name, topic] : image->topics) {
+        if (slice.is_over()) co_await slice.yield();
+        if (find_system_topic(name) == nullptr && !is_visible(name)) co_return true;
+    }
+    co_return false;
+}
+
 }  // namespace
 
 JsonTask call_history(Calls& calls, Caller& caller, const Json& params) {
@@ -106,15 +124,18 @@ JsonTask call_history(Calls& calls, Caller& caller, const Json& params) {
     if (group) type = ResourceType::group;
     if (!caller.may_describe(type, topic.value_or(group.value_or(std::string(security::kCluster)))))
         co_return std::unexpected(controller::not_authorized(type));
+    bool hides_lag = false;
+    if (group && recorder.groups().find(*group) != nullptr)
+        hides_lag = co_await is_lag_hidden(caller, recorder.topics_of(*group));
     JsonWriter out;
-    out.open('{').key("now").number(now.value());
+    out.open('{').key("now").number(now.value()).key("hidesLag").flag(hides_lag);
     out.key("startedAt").number(recorder.started_at().value()).key("first").number(steps.first_ms);
     out.key("step").number(steps.step_ms).key("series").open('{');
     if (const auto* series = topic ? recorder.topics().find(*topic) : nullptr) {
         steps.write(series->at(0), out.key("produced"));
         steps.write(series->at(1), out.key("consumed"));
     }
-    if (const auto* series = group ? recorder.groups().find(*group) : nullptr)
+    if (const auto* series = group && !hides_lag ? recorder.groups().find(*group) : nullptr)
         steps.write(series->at(0), out.key("lag"));
     for (const auto& [name, series] : recorder.node()) {
         if (type == ResourceType::cluster || name == history::Recorder::kLiveBrokers)

@@ -8,7 +8,10 @@
 #include "base/base64.h"
 #include "base/json_writer.h"
 #include "client/producer.h"
+#include "config/topic_config.h"
+#include "metadata/mirrors.h"
 #include "records/records.h"
+#include "records/validate.h"
 
 namespace ottla::console {
 
@@ -61,6 +64,32 @@ JsonTask call_partition_of_key(Calls& /*calls*/, Caller& caller, const Json& par
     if (!key || count == 0)
         co_return fail(ErrorCode::invalid_request, "there is no key or no partition");
     co_return JsonWriter().number(client::partition_of_key(*key, count)).take();
+}
+
+JsonTask call_check_produce(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const metadata::TopicPtr topic, caller.topic_in(params));
+    if (!caller.may(security::Operation::write, security::ResourceType::topic, topic->name))
+        co_return std::unexpected(controller::not_authorized(security::ResourceType::topic));
+    CO_TRY(const Buffer batch, batch_in(caller, params));
+    if (broker::is_internal_topic(topic->name))
+        co_return fail(ErrorCode::policy_violation, "clients cannot produce to internal topics");
+    const broker::MetadataView& view = caller.services().metadata;
+    CO_TRY_STATUS(metadata::check_not_mirrored(view.image(), topic->name, "get records"));
+    const auto config = broker::partition_config(
+        view.settings(), view.image().config(metadata::ResourceType::topic, topic->name));
+    const auto valid = validate_produced(batch, config.rules, caller.runtime().wall_time(),
+                                         caller.services().codecs);
+    if (!valid) {
+        const Rejection& why = valid.error();
+        co_return fail(ErrorCode::invalid_request,
+                       why.records.empty() ? why.error.detail : why.records.front().message);
+    }
+    JsonWriter out;
+    out.open('{').key("isCompacted").flag(config.rules.compacted);
+    out.key("minInSync").number(config.min_in_sync);
+    out.key("validatesKey").flag(config.rules.key_subject != SubjectStrategy::none);
+    out.key("validatesValue").flag(config.rules.value_subject != SubjectStrategy::none);
+    co_return out.close('}').take();
 }
 
 JsonTask call_produce(Calls& /*calls*/, Caller& caller, const Json& params) {

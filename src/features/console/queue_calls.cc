@@ -20,6 +20,7 @@ namespace {
 
 constexpr Duration kRedriveSlice = std::chrono::seconds(3);
 constexpr size_t kMaxShownLetters = 200;
+constexpr size_t kMaxRunBytes = 32;
 
 Result<client::RedriveOptions> redrive_options(const Json& params, bool executes) {
     client::RedriveOptions options;
@@ -31,6 +32,10 @@ Result<client::RedriveOptions> redrive_options(const Json& params, bool executes
     options.max_samples = executes ? 0 : kMaxShownLetters;
     if (!executes) return options;
     TRY(options.topic, name_in(params, "topic"));
+    TRY(options.run, name_in(params, "run"));
+    if (options.run.size() > kMaxRunBytes ||
+        options.run.find_first_not_of("0123456789abcdef") != std::string::npos)
+        return fail(ErrorCode::invalid_request, "run must have up to 32 hexadecimal digits");
     const Json* const ends = params.find("ends");
     if (ends == nullptr) return fail(ErrorCode::invalid_request, "ends must be those of a preview");
     options.ends.emplace();
@@ -52,9 +57,14 @@ void write_field(const client::RedriveSample::Field& field, JsonWriter& out) {
     }
 }
 
-std::string report_json(const client::RedriveReport& report) {
+std::string report_json(const client::RedriveReport& report, const Status& done) {
     JsonWriter out;
     out.open('{').key("topic").text(report.topic).key("isComplete").flag(report.is_complete);
+    out.key("errorCode").number(done ? 0 : wire_code(done.error().code));
+    out.key("errorMessage").text(done ? "" : done.error().detail);
+    out.key("isOtherRunning").flag(report.is_other_running);
+    out.key("repeats").text(client::describe_records(report.repeats));
+    out.key("unrecorded").text(client::describe_records(report.unrecorded));
     out.key("aborted").number(report.aborted).key("ends").open('[');
     for (const auto& [partition, end] : report.ends)
         out.open('{').key("partition").number(partition).key("end").number(end.value()).close('}');
@@ -88,8 +98,10 @@ JsonTask run_redrive(Calls& calls, Caller& caller, const Json& params, bool exec
     options.timeout = user.deadline() - caller.runtime().now();
     options.pause_at = caller.runtime().now() + kRedriveSlice;
     client::Redrive redrive(user.client(), std::move(options));
-    CO_TRY_STATUS(co_await user.finish(redrive.run()));
-    co_return report_json(redrive.report());
+    const Status done = co_await user.finish(redrive.run());
+    // The report of a redrive that has failed says how far it came.
+    if (!executes) CO_TRY_STATUS(done);
+    co_return report_json(redrive.report(), done);
 }
 
 }  // namespace

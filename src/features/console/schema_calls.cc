@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "base/json_writer.h"
+#include "base/uri.h"
 #include "features/console/calls.h"
 #include "features/console/registry_client.h"
 #include "ottla/workers.h"
 #include "schemas/difference.h"
 #include "schemas/json_text.h"
+#include "schemas/warnings.h"
 
 namespace ottla::console {
 
@@ -30,6 +32,16 @@ Task<Result<ParsedVersion>> load_version(RegistryClient& registry,
                                                 params.text(key).value_or("latest")));
     CO_TRY(version.schema, co_await registry.parse(version.entry));
     co_return version;
+}
+
+/// The text `draft`, with the type and the references of the version `old`.
+Task<Result<client::SchemaEntry>> load_draft(RegistryClient& registry, const Json& params) {
+    CO_TRY(const std::string subject, name_in(params, "subject"));
+    CO_TRY(client::SchemaEntry entry,
+           co_await registry.get(subject, params.text("old").value_or("latest")));
+    entry.id = entry.version = 0;
+    entry.text = params.text("draft").value_or("");
+    co_return entry;
 }
 
 }  // namespace
@@ -73,14 +85,23 @@ JsonTask call_subject(Calls& calls, Caller& caller, const Json& params) {
 
 JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params) {
     RegistryClient registry(calls.registry(), caller);
-    CO_TRY(const std::string subject, name_in(params, "subject"));
-    CO_TRY(client::SchemaEntry entry,
-           co_await registry.get(subject, params.text("old").value_or("latest")));
-    entry.id = entry.version = 0;
-    entry.text = params.text("draft").value_or("");
+    CO_TRY(const client::SchemaEntry entry, co_await load_draft(registry, params));
     CO_TRY_STATUS(co_await registry.register_schema(entry, false));
     CO_TRY(const client::SchemaEntry stored, co_await registry.look_up(entry, false));
     co_return JsonWriter().open('{').key("version").number(stored.version).close('}').take();
+}
+
+JsonTask call_check_register_schema(Calls& calls, Caller& caller, const Json& params) {
+    RegistryClient registry(calls.registry(), caller);
+    CO_TRY(const client::SchemaEntry entry, co_await load_draft(registry, params));
+    const std::string path = "/mode/" + uri_encoded(entry.subject) + "?defaultToGlobal=true";
+    CO_TRY(const Json mode, co_await registry.call("GET", path));
+    const auto stored = co_await registry.look_up(entry, false);
+    if (!stored && stored.error().code != ErrorCode::not_found)
+        co_return std::unexpected(stored.error());
+    JsonWriter out;
+    out.open('{').key("mode").text(mode.text("mode").value_or(""));
+    co_return out.key("version").number(stored ? stored->version : 0).close('}').take();
 }
 
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params) {
@@ -102,6 +123,7 @@ JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params
         TRY(schemas::Difference difference, describe_difference(*before.schema, *after.schema));
         add_reference_changes(before.entry, after.entry, difference.lines);
         difference.write(out);
+        out.key("warnings").list(schemas::find_warnings(*after.schema));
         return out.close('}').take();
     };
     co_return co_await run_on_worker(caller.runtime(), work);

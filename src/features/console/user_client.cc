@@ -29,11 +29,16 @@ constexpr std::pair<ApiKey, Reach> kUserRequests[] = {
     {ApiKey::offset_fetch, Reach::describe},
     {ApiKey::list_transactions, Reach::describe},
     {ApiKey::describe_transactions, Reach::describe},
+    {ApiKey::describe_groups, Reach::describe},
     {ApiKey::describe_configs, Reach::read},
     {ApiKey::fetch, Reach::read},
     {ApiKey::init_producer_id, Reach::write},
     {ApiKey::produce, Reach::write},
     {ApiKey::offset_commit, Reach::write},
+    {ApiKey::join_group, Reach::write},
+    {ApiKey::sync_group, Reach::write},
+    {ApiKey::heartbeat, Reach::write},
+    {ApiKey::leave_group, Reach::write},
     {ApiKey::create_topics, Reach::write},
     {ApiKey::alter_user_scram_credentials, Reach::write},
 };
@@ -58,7 +63,7 @@ Task<Result<Buffer>> serve_user_request(server::Frontend& frontend,
     CO_TRY_STATUS(check_node_access(frontend.services(), node, row->second, call.is_authenticated));
     if (node.phase() != health::Phase::serving)
         co_return fail(ErrorCode::broker_not_available, "this node is starting or stopping");
-    Caller caller(frontend, call);
+    Caller caller(frontend, call, /*is_remote_browser=*/false);
     CO_TRY(Buffer body,
            co_await caller.send(key, version, call.params.slice(in.position(), in.remaining())));
     protocol::Writer out;

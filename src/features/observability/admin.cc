@@ -291,6 +291,7 @@ Task<broker::GroupLags> Admin::group_lags() {
     for (const auto& [whose, lag] : lags) {
         if (slices.is_over()) co_await runtime_.yield();
         result.totals[whose.first] += lag.records;
+        result.topics[whose.first].insert(whose.second);
         if (lag.unknown_partitions > 0) unknown.insert(whose.first);
     }
     for (const std::string& group : unknown) result.totals.erase(group);

@@ -14,6 +14,7 @@ import unittest
 
 import tiered
 from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
+from change_pages import Flow, Previews, Redrives, Rights  # noqa: F401
 from console_client import AUTHORIZER, Node, SecuredCluster
 from coordinator_failure_test import write_malformed
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
@@ -397,16 +398,16 @@ class Login(BrowserTest):
 
         self.go("topics")
         page.get_by_role("button", name="New topic").click()
-        for name, result in (("foreign", "Your ACLs do not allow"), ("team.b", "There are no records here")):
-            page.get_by_label("Name").fill(name)
-            page.get_by_role("button", name="Create").click()
-            self.see(result)
+        self.fill({"Name": "foreign"}, "Preview", "Your ACLs do not allow")
+        self.fill({"Name": "team.b"}, "Preview")
+        self.fill({}, "Create", "There are no records here")
         self.go("topics", "team.b", "settings")
         page.get_by_role("button", name="Edit retention.ms").click()
         page.get_by_label("Value", exact=True).fill("3600000")
         self.screenshot("edit-setting")
-        page.get_by_role("button", name="Save").click()
-        self.see("3600000 1 h 0 min")
+        self.press("Preview")
+        self.confirm("Save")
+        expect(self.row("retention.ms").first).to_contain_text("3600000 1 h")
         page.get_by_role("button", name="Delete topic").click()
         page.get_by_label("Type its name").fill("team.b")
         page.get_by_role("button", name="Delete", exact=True).click()
@@ -567,13 +568,11 @@ class Work(BrowserTest):
         self.open(self.node, "topics")
         self.press("New topic")
         settings = "Settings, one per line"
-        self.fill({"Name": "tuned", settings: "retention.ms=1\nretention.ms=2"}, "Create", "more than once")
-        self.fill({settings: "retention.ms=604,800,000"}, "Create")
-        self.fill({}, "Create with these settings", "That did not work")
-        self.press("Back")
-        self.fill({settings: " retention.ms = 86400000\r\n\ncleanup.policy=compact"}, "Create", "1 d 0 h")
+        self.fill({"Name": "tuned", settings: "retention.ms=1\nretention.ms=2"}, "Preview", "more than once")
+        self.fill({settings: "cleanup.policy=tidy"}, "Preview", "Nothing was changed", "tidy")
+        self.fill({settings: " retention.ms = 86400000\r\n\ncleanup.policy=compact"}, "Preview", "1 day")
         self.screenshots("create-topic")
-        self.confirm("Create with these settings")
+        self.confirm("Create")
         self.assertEqual(ask(self.node, "topic", "describe", "tuned")[0]["settings"],
                          {"retention.ms": "86400000", "cleanup.policy": "compact"})
 
@@ -652,7 +651,7 @@ class Incident(BrowserTest):
         expect(self.row("wire")).to_contain_text("writes clickstream")
         expect(self.row(MARKUP)).to_contain_text("librdkafka")
         self.row(MARKUP).get_by_role("button", name="Quota").click()
-        self.fill({"Consumed bytes per second": "1,5"}, "Preview", "is not a valid quota")
+        self.fill({"Consumed bytes per second": "1,5"}, "Preview", "must be a number of bytes")
         self.screenshots("quota")
         self.fill({"Consumed bytes per second": "2 KiB"}, "Preview", "none → 2.0 KiB/s")
         self.confirm("Save")
@@ -704,10 +703,8 @@ class Incident(BrowserTest):
         self.go("trash")
         cli(self.cluster, "topic", "delete", "fraud.alerts")
         self.row("fraud.alerts").get_by_role("button", name="Undelete").click()
-        self.fill({"Name": "orders"}, "Preview")
-        self.fill({}, "Undelete", "already exists")
+        self.fill({"Name": "orders"}, "Preview", "already exists")
         self.screenshots("undelete")
-        self.press("Back")
         self.fill({"Name": "fraud.alerts"}, "Preview")
         self.confirm("Undelete")
         cli(self.cluster, "consume", "fraud.alerts", "--from-beginning", "--max-messages", "1")

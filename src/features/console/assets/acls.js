@@ -2,10 +2,12 @@
 // The list of ACLs, and the dialogs that add, change and delete one.
 
 import { ApiError, call, checked } from "./api.js";
+import { openChange } from "./change.js";
 import { h } from "./dom.js";
 import { InputError } from "./input.js";
+import { ALTER_CLUSTER, offer } from "./rights.js";
 import { Table, texts } from "./table.js";
-import { badge, button, definitions, field, notice, openChange, openForm, rowButton, select } from "./widgets.js";
+import { badge, button, definitions, field, notice, rowButton, select } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -51,7 +53,7 @@ function sentence({ permissionType, principal, operation, resourceType, resource
  * Brokers store an ACL that can never match, so this refuses it.
  * @param {Message} acl
  */
-function validate({ principal, resourceType, resourceName, patternType, host }) {
+function validate({ principal, resourceType, resourceName, patternType }) {
   const isList = (/** @type {string} */ name) => name !== "*" && !name.includes("=") && /[,;*]/.test(name);
   if (!/^User:\S/.test(principal) || /[,; ]User:/.test(principal) || isList(principal.slice("User:".length)))
     throw new InputError("The principal must be one user, like User:alice, or User:* for all.");
@@ -63,14 +65,13 @@ function validate({ principal, resourceType, resourceName, patternType, host }) 
   const isInvalidTopic = !isWildcard && resourceType === TOPIC && !/^[\w.-]{1,249}$/.test(resourceName);
   if (resourceName === "" || isList(resourceName) || isInvalidTopic)
     throw new InputError(`"${resourceName}" is not the name of one ${RESOURCES[resourceType].toLowerCase()}.`);
-  const address = host.replace(/\/\d+$/, "");
-  const isIpv4 = /^((25[0-5]|(2[0-4]|1\d|[1-9])?\d)\.){4}$/.test(`${address}.`);
-  if (host !== "*" && !isIpv4 && !URL.canParse(`http://[${address}]`))
-    throw new InputError("The host must be an IP address, or * for all. Host names never match.");
 }
 
-/** @param {Message} acl */
-async function deleteAcl({ resourceType, resourceName, patternType, principal, host, operation, permissionType }) {
+/**
+ * @param {import("./change.js").Tally} tally
+ * @param {Message} acl
+ */
+function deleteAcl(tally, { resourceType, resourceName, patternType, principal, host, operation, permissionType }) {
   const filter = {
     resourceTypeFilter: resourceType,
     resourceNameFilter: resourceName,
@@ -80,8 +81,26 @@ async function deleteAcl({ resourceType, resourceName, patternType, principal, h
     operation,
     permissionType,
   };
-  const { matchingAcls } = checked((await call("DeleteAcls", { filters: [filter] })).filterResults[0]);
-  if (matchingAcls.map(checked).length === 0) throw new ApiError("This ACL does not exist any more.");
+  const results = (/** @type {Message} */ { filterResults: [result] }) => {
+    if (checked(result).matchingAcls.length === 0) throw new ApiError("This ACL does not exist any more.");
+    return result.matchingAcls;
+  };
+  return tally.send("DeleteAcls", { filters: [filter] }, { parts: ["the deletion of the old ACL"], results });
+}
+
+/** @returns {Promise<Message[] | undefined>} nothing if the cluster has no authorizer */
+async function loadAcls() {
+  const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
+  const response = await call("DescribeAcls", {
+    ...any,
+    resourceNameFilter: null,
+    principalFilter: null,
+    hostFilter: null,
+  });
+  if (response.errorCode === SECURITY_DISABLED) return undefined;
+  return checked(response).resources.flatMap((/** @type {Message} */ { acls, ...resource }) =>
+    acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl })),
+  );
 }
 
 /**
@@ -193,53 +212,68 @@ function aclForm(acl) {
 /**
  * The new ACL is added before the old one is deleted, so there is no moment without either.
  * @param {Page} page
- * @param {Access} access
+ * @param {import("./change.js").Basis} basis
  * @param {Message | undefined} old
- * @param {() => void} done
+ * @param {Message | undefined} added
+ * @returns {Promise<import("./change.js").Change>}
  */
-function editAcl(page, access, old, done) {
-  const { fields, read } = aclForm(old ?? NEW_ACL);
-  openChange(old ? "Edit ACL" : "New ACL", fields, async () => {
-    const acl = read();
-    if (!acl.principal.includes(":")) acl.principal = `User:${acl.principal}`;
-    validate(acl);
-    if (old && sentence(old) === sentence(acl)) throw new InputError("Nothing has changed.");
-    const apply = async () => {
-      const { patternType: resourcePatternType, ...rest } = acl;
-      checked((await call("CreateAcls", { creations: [{ ...rest, resourcePatternType }] })).results[0]);
-      try {
-        if (old) await deleteAcl(old);
-      } catch (error) {
-        throw new ApiError(
-          `The new ACL is added, but the old one was not deleted. ${/** @type {Error} */ (error).message}`,
-        );
-      } finally {
-        done();
-      }
-    };
-    const changes = definitions([["Add", sentence(acl)], ...(old ? [["Delete", sentence(old)]] : [])]);
-    const warnings = [lockoutWarning(page, acl, old ?? acl), old && widerAccessWarning(access, old, acl)];
-    return { verb: "Save", preview: [changes, ...warnings], apply };
-  });
+async function planAcls(page, basis, old, added) {
+  await basis.need(ALTER_CLUSTER);
+  const allowsWithoutAcls = old && (await readAllowsWithoutAcls());
+  const { hasOld, hasAdded, warning } = await basis.read(
+    "The list of ACLs",
+    async () => {
+      const acls = (await loadAcls()) ?? [];
+      const [hasOld, hasAdded] = [old, added].map((one) => one && acls.some((acl) => sentence(acl) === sentence(one)));
+      const warning = old && widerAccessWarning({ acls, allowsWithoutAcls }, old, ...(added ? [added] : []));
+      return { hasOld, hasAdded, warning };
+    },
+    ({ warning, ...rest }) => [rest, warning?.textContent],
+  );
+  if (old && !hasOld) throw new InputError("This ACL does not exist any more.");
+  if (hasAdded) throw new InputError("This ACL exists already.");
+  const request = { creations: added ? [{ ...added, resourcePatternType: added.patternType }] : [] };
+  if (added) checked((await call("CheckCreateAcls", request)).results[0]);
+  const lines = [...(added ? [["Add", sentence(added)]] : []), ...(old ? [["Delete", sentence(old)]] : [])];
+  return {
+    verb: added ? "Save" : "Delete",
+    preview: [definitions(lines), lockoutWarning(page, ...[old, added].filter((acl) => acl !== undefined)), warning],
+    apply: async (tally) => {
+      if (added) await tally.send("CreateAcls", request, { parts: ["the new ACL"], results: (all) => all.results });
+      if (old) await deleteAcl(tally, old);
+      return { text: `The ACL was ${old && added ? "replaced" : old ? "deleted" : "added"}.` };
+    },
+  };
 }
 
 /**
  * @param {Page} page
- * @param {Access} access
- * @param {Message} acl
- * @param {() => void} done
+ * @param {Message | undefined} old
+ * @param {() => void} onEnd
  */
-function aclButtons(page, access, acl, done) {
-  const preview = () => [h("p", {}, sentence(acl)), lockoutWarning(page, acl), widerAccessWarning(access, acl)];
-  const actions = {
-    Edit: () => editAcl(page, access, acl, done),
-    Delete: () => openForm("Delete this ACL?", preview(), "Delete", () => deleteAcl(acl).finally(done)),
+function editAcl(page, old, onEnd) {
+  const { fields, read } = aclForm(old ?? NEW_ACL);
+  const plan = (/** @type {import("./change.js").Basis} */ basis) => {
+    const acl = read();
+    if (!acl.principal.includes(":")) acl.principal = `User:${acl.principal}`;
+    validate(acl);
+    return planAcls(page, basis, old, acl);
   };
-  return h(
-    "div",
-    "row-actions",
-    Object.entries(actions).map(([verb, click]) => rowButton(verb, sentence(acl), click)),
-  );
+  openChange(old ? "Edit ACL" : "New ACL", fields, plan, onEnd);
+}
+
+/**
+ * @param {Page} page
+ * @param {Message} acl
+ * @param {() => void} onEnd
+ */
+function aclButtons(page, acl, onEnd) {
+  const actions = {
+    Edit: () => editAcl(page, acl, onEnd),
+    Delete: () => openChange("Delete an ACL", null, (basis) => planAcls(page, basis, acl, undefined), onEnd),
+  };
+  const buttons = Object.entries(actions).map(([verb, click]) => rowButton(verb, sentence(acl), click));
+  return offer(page, ALTER_CLUSTER, h("div", "row-actions", buttons));
 }
 
 /** @param {Page} page */
@@ -269,34 +303,19 @@ export function aclsPage(page) {
     ),
     texts("Host", ({ host }) => host, "mono name wide"),
   ];
-  /** @type {Access} */
-  const access = { acls: [], allowsWithoutAcls: undefined };
-  if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, access, acl, refresh) });
+  if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, acl, refresh) });
   const table = new Table(columns, {
     empty: "",
     filter: ["Filter by principal or resource", ({ principal, resourceName }) => `${principal} ${resourceName}`],
   });
-  const add = button("New ACL", () => editAcl(page, access, undefined, refresh), "primary");
-  page.render("ACLs", { actions: page.session.mayWrite && add }, table.element);
+  const add = button("New ACL", () => editAcl(page, undefined, refresh), "primary");
+  page.render("ACLs", { actions: offer(page, ALTER_CLUSTER, h("span", {}, add)) }, table.element);
   const refresh = page.poll(async () => {
-    const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
-    const response = await call("DescribeAcls", {
-      ...any,
-      resourceNameFilter: null,
-      principalFilter: null,
-      hostFilter: null,
-    });
-    const isOpen = response.errorCode === SECURITY_DISABLED;
-    add.hidden = isOpen;
-    table.options.empty = isOpen
-      ? "This cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs."
-      : "There are no ACLs.";
-    /** @type {Message[]} */
-    const resources = isOpen ? [] : checked(response).resources;
-    if (page.session.mayWrite && !isOpen) access.allowsWithoutAcls = await readAllowsWithoutAcls();
-    access.acls = resources.flatMap(({ acls, ...resource }) =>
-      acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl })),
-    );
-    table.update(access.acls);
+    const acls = await loadAcls();
+    add.hidden = !acls;
+    table.options.empty = acls
+      ? "There are no ACLs."
+      : "This cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs.";
+    table.update(acls ?? []);
   }, 30_000);
 }

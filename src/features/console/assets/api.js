@@ -39,8 +39,28 @@ const ERRORS = {
   69: "The group does not exist.",
 };
 
+/** A broker may have made a change although it responds with one of these. */
+const UNCERTAIN_ERRORS = new Set([
+  "UNKNOWN_SERVER_ERROR",
+  "REQUEST_TIMED_OUT",
+  "NETWORK_EXCEPTION",
+  "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
+  "NOT_LEADER_OR_FOLLOWER",
+  "KAFKA_STORAGE_ERROR",
+  "NOT_CONTROLLER",
+  "NOT_COORDINATOR",
+  "COORDINATOR_NOT_AVAILABLE",
+]);
+
 /** @type {string[]} by code, as the node has them */
 let errorNames = [];
+/** @type {string | null} that of the user whom this tab shows, whatever another tab has stored since */
+let token = null;
+
+/** @param {string | undefined} name of an error; those that Kafka lacks are failures of a connection */
+function isUncertain(name = "") {
+  return UNCERTAIN_ERRORS.has(name) || !errorNames.includes(name);
+}
 
 /** @param {number} code */
 function describeError(code) {
@@ -51,6 +71,8 @@ function describeError(code) {
 export class ApiError extends Error {
   /** The node that serves the console has sent no whole response. */
   isNoResponse = false;
+  /** If the call was a change, that may have been made. */
+  isUncertain = false;
   /** @type {number | undefined} the broker that was to run the call */
   node;
 
@@ -65,14 +87,22 @@ export class ApiError extends Error {
   }
 }
 
+/** @param {Message} part of a Kafka response */
+export function errorOf({ errorCode, errorMessage }) {
+  if (!errorCode) return undefined;
+  const isDenied = [29, 30, 31, 53].includes(errorCode);
+  const error = new ApiError(ERRORS[errorCode] ?? (errorMessage || describeError(errorCode)), isDenied);
+  return Object.assign(error, { isUncertain: isUncertain(errorNames[errorCode]) });
+}
+
 /**
  * Throws if a part of a Kafka response has an error.
  * @param {Message} part
  */
 export function checked(part) {
-  if (!part.errorCode) return part;
-  const isDenied = [29, 30, 31, 53].includes(part.errorCode);
-  throw new ApiError(ERRORS[part.errorCode] ?? (part.errorMessage || describeError(part.errorCode)), isDenied);
+  const error = errorOf(part);
+  if (error) throw error;
+  return part;
 }
 
 /**
@@ -82,12 +112,12 @@ export function checked(part) {
  * @returns {Promise<any>}
  */
 async function post(path, body, credentials) {
-  const token = localStorage.getItem(TOKEN);
   const authorization = credentials ?? (token && `Bearer ${token}`);
   const json = new TextEncoder().encode(JSON.stringify(body));
   if (json.length > MAX_BODY_BYTES) throw new ApiError("The request is larger than the console's limit of 256 KiB.");
   const noResponse = () => {
-    throw Object.assign(new ApiError("The node that serves this console does not respond."), { isNoResponse: true });
+    const error = new ApiError("The node that serves this console does not respond.");
+    throw Object.assign(error, { isNoResponse: true, isUncertain: true });
   };
   const response = await fetch(`api/${path}`, {
     method: "POST",
@@ -97,16 +127,19 @@ async function post(path, body, credentials) {
   }).catch(noResponse);
   if (response.ok) return response.json().catch(noResponse);
   if (response.status === 502 || response.status === 504) noResponse(); // Only a proxy sends these.
-  if (response.status === 401 && !credentials) dispatchEvent(new Event("session-ended"));
   const isJson = response.headers.get("Content-Type") === "application/json";
-  throw new ApiError(
-    isJson ? (await response.json()).message : (await response.text()).trim(),
-    response.status === 403,
-  );
+  const failure = await (isJson ? response.json() : response.text().then((message) => ({ message }))).catch(noResponse);
+  if (response.status === 401 && !credentials) {
+    dispatchEvent(new Event("session-ended"));
+    throw new ApiError("Your session has ended.");
+  }
+  const error = new ApiError(failure.message.trim(), response.status === 403);
+  throw Object.assign(error, { isUncertain: response.status >= 500 && isUncertain(failure.error) });
 }
 
 /** @returns {Promise<Session>} */
 export async function loadSession() {
+  token = localStorage.getItem(TOKEN);
   const session = await post("session", {});
   errorNames = session.errorNames;
   return session;
@@ -115,12 +148,23 @@ export async function loadSession() {
 /** @param {{user: string, password: string} | {token: string}} given */
 export async function logIn(given) {
   const base64 = (/** @type {string} */ text) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
-  const credentials = "token" in given ? `Bearer ${given.token}` : `Basic ${base64(`${given.user}:${given.password}`)}`;
+  // Basic cannot carry a name with a colon.
+  const credentials =
+    "token" in given ? `Bearer ${given.token}` : `Ottla-Password ${base64(given.user)} ${base64(given.password)}`;
   localStorage.setItem(TOKEN, (await post("login", {}, credentials)).token);
 }
 
 export async function logOut() {
   await post("logout", {}).finally(() => localStorage.removeItem(TOKEN));
+}
+
+export function currentToken() {
+  return token;
+}
+
+/** @param {() => void} listener runs when another tab logs in or out */
+export function onOtherLogin(listener) {
+  addEventListener("storage", () => localStorage.getItem(TOKEN) !== token && listener());
 }
 
 /** @type {Set<{node: number | undefined, since: number}>} the calls that have not ended */
@@ -180,6 +224,20 @@ export function byTopic(partitions, fields) {
   }));
 }
 
+/**
+ * @param {Message} topic of a Metadata response
+ * @returns {(TopicPartition & {leader: number, replicas: number[], isr: number[]})[]}
+ */
+export function partitionsOf({ name, partitions }) {
+  return partitions.map((/** @type {Message} */ { partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
+    topic: name,
+    partition: partitionIndex,
+    leader: leaderId,
+    replicas: replicaNodes,
+    isr: isrNodes,
+  }));
+}
+
 /** Collects the brokers that did not respond during one refresh, so that a page can say what it lacks. */
 export class Cluster {
   /** @type {Map<number, string>} */
@@ -235,18 +293,13 @@ export class Cluster {
   /**
    * The partitions of these topics. Topics that are unknown or hidden are left out.
    * @param {string[]} topics
-   * @returns {Promise<(TopicPartition & {leader: number, replicas: number[], isr: number[]})[]>}
+   * @returns {Promise<ReturnType<typeof partitionsOf>>}
    */
   async partitions(topics) {
     const found = [];
-    for (const names of chunks(topics, 500)) {
-      for (const topic of (await call("Metadata", { topics: names.map((name) => ({ name })) })).topics) {
-        for (const { partitionIndex: partition, leaderId: leader, replicaNodes, isrNodes } of topic.partitions) {
-          found.push({ topic: topic.name, partition, leader, replicas: replicaNodes, isr: isrNodes });
-        }
-      }
-    }
-    return found;
+    for (const names of chunks(topics, 500))
+      found.push(...(await call("Metadata", { topics: names.map((name) => ({ name })) })).topics);
+    return found.flatMap(partitionsOf);
   }
 
   /**

@@ -2,7 +2,8 @@
 // The frame of the console: login, navigation and routes.
 
 import { aclsPage } from "./acls.js";
-import { loadSession, logIn, logOut } from "./api.js";
+import { loadSession, logIn, logOut, onOtherLogin } from "./api.js";
+import { closeChanges, outcomes } from "./change.js";
 import { clientsPage } from "./clients.js";
 import { historyPage } from "./history.js";
 import { trashPage } from "./trash.js";
@@ -90,7 +91,7 @@ function sidebar({ user, version, mayWrite }, section) {
       user && h("div", "strong", user),
       h("div", "muted", `${version} · ${mayWrite ? "writable" : "read-only"}`),
     ),
-    localStorage.getItem("ottla.session") && user && button("Log out", () => logOut().finally(start)),
+    localStorage.getItem("ottla.session") && user && button("Log out", () => logOut().finally(startAnew)),
     h("button", { type: "button", "aria-label": "Switch between light and dark", click: switchTheme }, icon("theme")),
   );
   return h("aside", {}, brand(), h("nav", { "aria-label": "Sections" }, links), account);
@@ -107,10 +108,11 @@ function routeParts() {
 function navigate() {
   if (page) page.isOpen = false;
   if (!session || session.needsLogin) return;
+  closeChanges();
   const [name, ...parts] = routeParts();
   const [section, open] = Object.hasOwn(ROUTES, name) ? ROUTES[name] : ROUTES.overview;
   page = new Page(session);
-  document.body.replaceChildren(sidebar(session, section), h("main", {}, page.element));
+  document.body.replaceChildren(sidebar(session, section), h("main", {}, outcomes, page.element));
   document.querySelector("aside [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
   scrollTo(0, 0);
   open(page, ...parts);
@@ -119,7 +121,7 @@ function navigate() {
 /** @param {import("./dom.js").Children[]} content */
 function showAlone(...content) {
   document.title = "Ottla";
-  document.body.replaceChildren(h("main", "alone", h("div", "card stack", brand(), ...content)));
+  document.body.replaceChildren(h("main", "alone", h("div", "card stack", brand(), outcomes, ...content)));
   document.querySelector("input")?.focus();
 }
 
@@ -137,14 +139,26 @@ function showLogin({ passwordLogin, tokenLogin }) {
       notice("warn", "This connection is not encrypted", "Set ottla.https.listener to protect passwords."),
     passwordLogin &&
       form([field("User", user), field("Password", password)], "Log in", () =>
-        logIn({ user: user.value, password: password.value }).then(start),
+        logIn({ user: user.value, password: password.value }).then(startAnew),
       ),
     tokenLogin &&
       form(field("OAuth access token", token), "Log in with the token", () =>
-        logIn({ token: token.value.trim() }).then(start),
+        logIn({ token: token.value.trim() }).then(startAnew),
       ),
     !passwordLogin && !tokenLogin && notice("info", "A client certificate is required", noMethod),
   );
+}
+
+/** The outcomes of one user's changes are not for the next one. */
+function startAnew() {
+  outcomes.replaceChildren();
+  return start();
+}
+
+/** @param {string} reason why the user of this tab is gone */
+function restart(reason) {
+  closeChanges(reason);
+  start();
 }
 
 async function start() {
@@ -165,5 +179,6 @@ async function start() {
 keepFocus();
 document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? "";
 addEventListener("hashchange", navigate);
-addEventListener("session-ended", () => session && !session.needsLogin && start());
+addEventListener("session-ended", () => session && !session.needsLogin && restart("Your session has ended."));
+onOtherLogin(() => restart("Another tab has logged in or out."));
 start();

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of groups, and the page of one group.
 
-import { call, checked, groupBy, keyOf } from "./api.js";
-import { h, link, route, show } from "./dom.js";
+import { call, groupBy, keyOf } from "./api.js";
+import { h, link, show } from "./dom.js";
 import { atLeast, count, duration, plural, ranges, sum, timeInSeconds } from "./format.js";
 import { lagHistory } from "./history.js";
 import { queueSections } from "./queue.js";
 import { addUncommitted, describeGroups, inputTopics, listGroups, loadGroup, measureLag, totalLag } from "./lag.js";
-import { resetOffsets } from "./offsets.js";
+import { deleteGroup, resetOffsets } from "./offsets.js";
+import { offer, onGroup } from "./rights.js";
 import { folded, numbers, Table, texts } from "./table.js";
-import { badge, button, deleteButton, notice, section, stat } from "./widgets.js";
+import { badge, button, notice, section, stat } from "./widgets.js";
 
 /** @typedef {import("./lag.js").Group} Group */
 /** @typedef {import("./api.js").Message} Message */
@@ -316,20 +317,12 @@ function lagCards(group) {
  * @param {string} id
  */
 export function groupPage(page, id) {
-  /** @type {number | undefined} */
-  let coordinator;
-  const remove = async () => {
-    checked((await call("DeleteGroups", { groupsNames: [id] }, coordinator)).results[0]);
-    location.hash = route("groups");
-  };
   /** @type {string[]} */
   let topics = [];
   const reset = button("Reset offsets", () => resetOffsets(id, topics, refresh));
   reset.disabled = true;
-  const actions = page.session.mayWrite && [
-    reset,
-    deleteButton("group", id, "Its committed offsets are lost.", remove),
-  ];
+  const remove = button("Delete group", () => deleteGroup(id));
+  const actions = [offer(page, onGroup("Read", id), reset), offer(page, onGroup("Delete", id), remove)];
   const stats = h("div", "grid four");
   const [held, sections] = [h("div", "stack"), h("div", "page")];
   const [topology, rebalances] = [topologyTable(), rebalanceTable()];
@@ -341,7 +334,7 @@ export function groupPage(page, id) {
   page.render(id, { parent: ["Groups", "groups"], actions }, held, stats, sections);
   const refresh = page.poll(async (cluster) => {
     const group = await loadGroup(cluster, id);
-    coordinator = group.coordinator;
+    const { coordinator } = group;
     topics = [...new Set(group.positions?.map(({ topic }) => topic))].sort();
     reset.disabled = false;
     await addUncommitted(cluster, [group]);

@@ -22,6 +22,7 @@ import { notice, section, select } from "./widgets.js";
  * @property {number} step
  * @property {Record<string, (number | null)[]>} series
  * @property {import("./events.js").BrokerEvent[]} events
+ * @property {boolean} [hidesLag]
  * @property {boolean} [countsBrokers] in the series `brokers`; 0.4.0 does not
  */
 /** @typedef {{node: number, result: History}} Part */
@@ -237,7 +238,9 @@ function historyCharts(page, subjects, { params, draw, node, absent, onMarks }) 
         `Steps of ${step / 1000} s. `,
         startedAt > now - Number(span.value) &&
           `Broker ${youngest.node} has history since ${timeInSeconds(startedAt)}. `,
-        parts.every(({ result }) => !result.series[subjects[0][0]]) && absent,
+        parts.some(({ result }) => result.hidesLag)
+          ? "Lag that may include a topic which you may not describe is left out."
+          : parts.every(({ result }) => !result.series[subjects[0][0]]) && absent,
       );
       onMarks?.(marks);
       busiest?.update(frame, await busiestTopics(cluster, shown, spanMs, times));

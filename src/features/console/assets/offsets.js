@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// The dialogs that reset a group's offsets and delete records. Both turn a position into one offset for each partition,
-// show those, and then send exactly those: a record that arrives after the preview is neither skipped nor deleted.
+// The dialogs that reset or delete a group's offsets, and that delete records. They turn a position into one offset for each
+// partition, show those, and then send exactly those: a record that arrives after the preview is neither skipped nor deleted.
 
 import { ApiError, byTopic, Cluster, call, checked, chunks, groupBy, keyOf } from "./api.js";
-import { h } from "./dom.js";
-import { count, plural, sum, time, timeInSeconds } from "./format.js";
+import { openChange } from "./change.js";
+import { h, route } from "./dom.js";
+import { capitalized, count, plural, time, timeInSeconds } from "./format.js";
 import { choosePartitions, InputError, parseInteger, parseTime } from "./input.js";
 import { loadGroup } from "./lag.js";
+import { countCell, countRecords, recordsText } from "./record_count.js";
+import { onGroup, onTopic } from "./rights.js";
 import { numbers, Table, texts } from "./table.js";
-import { field, notice, openChange, select, typedName } from "./widgets.js";
+import { field, notice, select } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
+/** @typedef {import("./change.js").Basis} Basis */
+/** @typedef {import("./change.js").Tally} Tally */
 /** @typedef {import("./api.js").TopicPartition & {leader: number, committed?: number}} Partition */
 /** @typedef {Partition & {start: number, end: number, wanted: number, offset: number}} Target `offset` is within the log */
 /** @typedef {import("./table.js").Column<Target>} Column */
-
-const POLICY_VIOLATION = 44;
 
 /** The fields that choose partitions and a position in them. */
 class PositionForm {
@@ -45,44 +48,39 @@ class PositionForm {
     this.fields = [field("Partitions", this.#partitions), field(label, this.kind), ...Object.values(values)];
   }
 
-  /** The time as it was understood, if one is chosen. */
-  note() {
-    return (
-      this.kind.value === "time" &&
-      h("p", "muted", `By the first record at or after ${time(parseTime(this.#inputs.time.value))}.`)
-    );
-  }
-
   /**
-   * @param {Cluster} cluster
+   * The position in each chosen partition, and the time as it was understood.
    * @param {Partition[]} all
-   * @returns {Promise<Target[]>}
    */
-  async resolve(cluster, all) {
+  async resolve(all) {
     const kind = this.kind.value;
     const partitions = choosePartitions(this.#partitions.value, all);
+    const { offset, shift } = this.#inputs;
+    let given = 0;
+    if (kind === "time") given = parseTime(this.#inputs.time.value);
+    if (kind === "offset") given = parseInteger(offset.value, "The offset");
+    if (kind === "shift") given = parseInteger(shift.value, "The number of records", -Infinity);
+    const cluster = new Cluster();
     const starts = await cluster.offsets(partitions, -2);
     const ends = await cluster.offsets(partitions, -1);
-    const found =
-      kind === "time"
-        ? await cluster.offsets(partitions, parseTime(this.#inputs.time.value))
-        : kind === "start"
-          ? starts
-          : ends;
-    return partitions.map((one) => {
+    const found = kind === "time" ? await cluster.offsets(partitions, given) : kind === "start" ? starts : ends;
+    /** @type {Target[]} */
+    const targets = partitions.map((one) => {
       const [start, end, at] = [starts, ends, found].map((offsets) => offsets.get(keyOf(one)));
       if (start === undefined || end === undefined || at === undefined)
         throw new ApiError(
           `Partition ${keyOf(one)} has no leader that responds. Choose the others, or try again later.`,
         );
       let wanted = at < 0 ? end : Math.min(at, end);
-      if (kind === "offset") wanted = parseInteger(this.#inputs.offset.value, "The offset");
+      if (kind === "offset") wanted = given;
       if (kind === "shift") {
-        if (one.committed === undefined) throw new InputError(`The group has no offset to shift in ${keyOf(one)}.`);
-        wanted = one.committed + parseInteger(this.#inputs.shift.value, "The number of records", -Infinity);
+        if (one.committed === undefined)
+          throw new InputError(`The group has no offset to shift in ${keyOf(one)}. Choose the other partitions.`);
+        wanted = one.committed + given;
       }
       return { ...one, start, end, wanted, offset: Math.min(Math.max(wanted, start), end) };
     });
+    return { targets, note: kind === "time" && h("p", "muted", `By the first record at or after ${time(given)}.`) };
   }
 }
 
@@ -97,55 +95,78 @@ function targetTable(targets, ...columns) {
 }
 
 /**
- * Sends the requests in turn. If one fails, the error says how far the change got.
- * @param {Target[][]} requests
- * @param {(targets: Target[]) => Promise<Message[]>} send returns the topics of the response
+ * The options with which a tally sends a request for these partitions.
+ * @param {Target[]} targets
+ * @param {number} node
+ * @param {(response: Message) => Message[]} topicsOf
  */
-async function sendAll(requests, send) {
-  let done = 0;
-  try {
-    for (const targets of requests) {
-      const results = (await send(targets)).flatMap(({ partitions }) => partitions);
-      done += results.filter(({ errorCode }) => !errorCode).length;
-      results.forEach(checked);
-    }
-  } catch (error) {
-    throw new ApiError(
-      `${/** @type {Error} */ (error).message} The change is confirmed for ${count(done)} of ${plural(requests.flat().length, "partition")}.`,
+function byPartition(targets, node, topicsOf) {
+  const results = (/** @type {Message} */ response) =>
+    topicsOf(response).flatMap(({ name, topicName, partitions }) =>
+      partitions.map((/** @type {Message} */ one) => ({ ...one, part: `${name ?? topicName}-${one.partitionIndex}` })),
     );
-  }
+  return { node, parts: targets.map(keyOf), results, topics: [...new Set(targets.map(({ topic }) => topic))] };
 }
 
 /**
- * @param {import("./lag.js").Group} group
+ * The group, which must have no members and keep its offsets until the change. Its coordinator may move.
+ * @param {Basis} basis
+ * @param {string} id
+ */
+async function readIdleGroup(basis, id) {
+  let node = -1;
+  const load = async () => {
+    const group = await loadGroup(new Cluster(), id);
+    if (!group?.positions) throw new ApiError("The group's coordinator does not respond.");
+    if (group.members?.length)
+      throw new ApiError(`The group has ${plural(group.members.length, "member")}. Stop its consumers first.`);
+    node = group.coordinator;
+    return { id, type: group.type, positions: group.positions, coordinator: () => node };
+  };
+  return basis.read("An offset of the group", load, ({ type, positions }) => [
+    type,
+    positions.map((one) => `${keyOf(one)} ${one.committed}`).sort(),
+  ]);
+}
+
+/**
+ * @param {Tally} tally
+ * @param {Awaited<ReturnType<typeof readIdleGroup>>} group
  * @param {Target[]} targets
  */
-async function commit({ id: groupId, type, coordinator }, targets) {
+function commit(tally, { id: groupId, type, coordinator }, targets) {
   if (type !== "share") {
     const topics = byTopic(targets, ({ offset }) => ({ committedOffset: offset, committedMetadata: "" }));
-    return (await call("OffsetCommit", { groupId, topics }, coordinator)).topics;
+    const options = byPartition(targets, coordinator(), (response) => response.topics);
+    return tally.send("OffsetCommit", { groupId, topics }, options);
   }
   const topics = byTopic(targets, ({ offset }) => ({ startOffset: offset })).map(({ name, partitions }) => ({
     topicName: name,
     partitions,
   }));
-  return checked(await call("AlterShareGroupOffsets", { groupId, topics }, coordinator)).responses;
+  const options = byPartition(targets, coordinator(), (response) => checked(response).responses);
+  return tally.send("AlterShareGroupOffsets", { groupId, topics }, options);
 }
 
 /** @param {Target[]} targets */
-function resetPreview(targets) {
-  const change = (/** @type {Target} */ { offset, committed, start }) =>
-    committed === undefined ? 0 : offset - Math.max(committed, start);
-  const total = (/** @type {number} */ sign) =>
-    plural(sum(targets.map((one) => Math.max(0, sign * change(one)))), "record");
+async function resetPreview(targets) {
+  const known = targets.filter(({ committed }) => committed !== undefined);
+  const fresh = targets.filter(({ committed }) => committed === undefined);
+  const current = (/** @type {Target} */ { committed = 0, start, end }) => Math.min(Math.max(committed, start), end);
+  const [again, skipped, before, after] = await Promise.all([
+    countRecords(known.map((one) => [one, one.offset, current(one)])),
+    countRecords(known.map((one) => [one, current(one), one.offset])),
+    countRecords(fresh.map((one) => [one, one.start, one.offset])),
+    countRecords(fresh.map((one) => [one, one.offset, one.end])),
+  ]);
   const outside = targets.filter(({ wanted, offset }) => wanted !== offset).length;
-  const fresh = targets.filter(({ committed }) => committed === undefined).length;
   return [
     h(
       "p",
       "strong",
-      `The group will read ${total(-1)} again, and skip ${total(1)}.`,
-      fresh > 0 && ` It gets its first offset in ${plural(fresh, "partition")}.`,
+      `The group will read ${recordsText(again)} again, and skip ${recordsText(skipped)}.`,
+      fresh.length > 0 &&
+        ` It gets its first offset in ${plural(fresh.length, "partition")}, where it will read ${recordsText(after)}, and skip ${recordsText(before)}.`,
     ),
     outside > 0 &&
       notice(
@@ -165,9 +186,9 @@ function resetPreview(targets) {
 /**
  * @param {string} id
  * @param {string[]} topics those that the group has offsets in
- * @param {() => void} done
+ * @param {() => void} onEnd
  */
-export function resetOffsets(id, topics, done) {
+export function resetOffsets(id, topics, onEnd) {
   const topic = select(["", ...topics].map((name) => [name, name || "All that it has offsets in"]));
   const position = new PositionForm("Reset to", [
     ["start", "The oldest record"],
@@ -176,76 +197,116 @@ export function resetOffsets(id, topics, done) {
     ["offset", "An offset"],
     ["shift", "A shift by some records"],
   ]);
-  openChange(`Reset the offsets of ${id}`, [field("Topic", topic), ...position.fields], async () => {
-    const cluster = new Cluster();
-    const group = await loadGroup(cluster, id);
-    if (!group?.positions) throw new ApiError("The group's coordinator does not respond.");
-    if (group.members?.length)
-      throw new ApiError(`The group has ${plural(group.members.length, "member")}. Stop its consumers first.`);
+  /** @type {Parameters<typeof openChange>[2]} */
+  const plan = async (basis) => {
+    const group = await readIdleGroup(basis, id);
+    const names = topic.value ? [topic.value] : [...new Set(group.positions.map((one) => one.topic))];
+    if (names.length === 0) throw new ApiError("The group has no offsets in a topic that you may describe.");
+    await basis.need(onGroup("Read", id), ...names.map((name) => onTopic("Read", name)));
     const current = new Map(group.positions.map((one) => [keyOf(one), one.committed]));
-    const partitions = (
-      await cluster.partitions(topic.value ? [topic.value] : [...new Set(group.positions.map((one) => one.topic))])
-    )
-      .filter((one) => topic.value || current.has(keyOf(one)))
-      .map((one) => ({ ...one, committed: current.get(keyOf(one)) }));
-    if (partitions.length === 0) throw new ApiError("The group has no offsets in a topic that you may describe.");
-    const targets = await position.resolve(cluster, partitions);
-    const apply = () => sendAll(chunks(targets, 500), (some) => commit(group, some)).finally(done);
-    return { verb: "Reset", preview: [...resetPreview(targets), position.note()], apply };
+    const partitions = (await basis.partitions(...names)).map((one) => ({
+      ...one,
+      committed: current.get(keyOf(one)),
+    }));
+    const { targets, note } = await position.resolve(partitions);
+    return {
+      verb: "Reset",
+      preview: [...(await resetPreview(targets)), note],
+      apply: async (tally) => {
+        for (const some of chunks(targets, 300)) await commit(tally, group, some);
+        return { text: `The group ${id} has new offsets in ${plural(targets.length, "partition")}.` };
+      },
+    };
+  };
+  openChange(`Reset the offsets of ${id}`, [field("Topic", topic), ...position.fields], plan, onEnd);
+}
+
+/** @param {string} id */
+export function deleteGroup(id) {
+  openChange(`Delete ${id}`, null, async (basis) => {
+    await basis.need(onGroup("Delete", id));
+    const { positions, coordinator } = await readIdleGroup(basis, id);
+    const topics = new Set(positions.map(({ topic }) => topic));
+    const preview = notice(
+      "warn",
+      `Its offsets in ${plural(positions.length, "partition")} of ${plural(topics.size, "topic")} will be lost for good`,
+      "So will those in topics that you may not see. Consumers with this group id start as new ones do.",
+    );
+    return {
+      verb: "Delete",
+      preview,
+      confirmation: ["Type its name to confirm", id],
+      apply: async (tally) => {
+        const options = { node: coordinator(), parts: [`the group ${id}`] };
+        await tally.send("DeleteGroups", { groupsNames: [id] }, { ...options, results: (all) => all.results });
+        return { text: `The group ${id} was deleted.`, route: route("groups") };
+      },
+    };
   });
 }
 
-/** @param {Target[]} targets of one leader */
-async function deleteBefore(targets) {
-  const request = { topics: byTopic(targets, ({ offset }) => ({ offset })), timeoutMs: 8000 };
-  const { topics } = await call("DeleteRecords", request, targets[0].leader);
-  if (topics[0].partitions[0].errorCode === POLICY_VIOLATION)
-    throw new ApiError("Records can be deleted only if the topic's cleanup.policy includes delete.");
-  return topics;
+/**
+ * @param {Tally} tally
+ * @param {string} topic
+ * @param {Target[]} targets
+ */
+async function deleteBefore(tally, topic, targets) {
+  const leaders = new Map((await new Cluster().partitions([topic])).map((one) => [one.partition, one.leader]));
+  for (const [leader, led] of groupBy(targets, (one) => leaders.get(one.partition) ?? -1)) {
+    if (leader < 0) throw new ApiError(`Partition ${led[0].partition} is offline.`);
+    for (const some of chunks(led, 25)) {
+      const request = { topics: byTopic(some, ({ offset }) => ({ offset })), timeoutMs: 8000 };
+      const options = byPartition(some, leader, (response) => response.topics);
+      await tally.send("DeleteRecords", request, options);
+    }
+  }
 }
 
 /**
  * @param {string} topic
- * @param {() => void} done
+ * @param {() => void} onEnd
  */
-export function deleteRecords(topic, done) {
+export function deleteRecords(topic, onEnd) {
   const position = new PositionForm("Delete", [
     ["offset", "Records before an offset"],
     ["time", "Records before a time"],
     ["end", "All records"],
   ]);
-  openChange(`Delete records of ${topic}`, position.fields, async () => {
-    const cluster = new Cluster();
-    const chosen = await position.resolve(cluster, await cluster.partitions([topic]));
+  /** @type {Parameters<typeof openChange>[2]} */
+  const plan = async (basis) => {
+    await basis.need(onTopic("Delete", topic));
+    const partitions = await basis.partitions(topic);
+    await basis.read("The topic", () => call("CheckDeleteRecords", { topic }));
+    const { targets: chosen, note } = await position.resolve(partitions);
     const short = chosen.find(({ wanted, end }) => wanted > end);
     if (short) throw new InputError(`Partition ${short.partition} ends at offset ${count(short.end)}.`);
     const targets = chosen.filter(({ offset, start }) => offset > start);
     if (targets.length === 0) throw new InputError("There are no such records.");
-    const lost = (/** @type {Target} */ { offset, start }) => offset - start;
-    const typed = typedName("Type the topic's name to confirm", topic);
-    const preview = [
-      notice(
-        "warn",
-        `${plural(sum(targets.map(lost)), "record")} in ${plural(targets.length, "partition")} will be lost for good`,
-        "Groups that have not read them yet never will.",
-      ),
-      targetTable(
-        targets,
-        numbers("New log start", ({ offset }) => offset),
-        numbers("Deleted", lost),
-        numbers("Kept", ({ end, offset }) => end - offset),
-      ),
-      position.note(),
-      typed.element,
-    ];
-    const apply = async () => {
-      typed.check();
-      await sendAll(
-        [...groupBy(targets, ({ leader }) => leader).values()].flatMap((led) => chunks(led, 25)),
-        deleteBefore,
-      );
-      done();
+    const [lost, kept] = await Promise.all([
+      countRecords(targets.map((one) => [one, one.start, one.offset])),
+      countRecords(targets.map((one) => [one, one.offset, one.end])),
+    ]);
+    /** @type {(title: string, counts: typeof lost) => Column} */
+    const column = (title, counts) => ({
+      title,
+      kind: "number",
+      cell: (one) => countCell(counts[targets.indexOf(one)]),
+    });
+    const amount = `${capitalized(recordsText(lost))} in ${plural(targets.length, "partition")}`;
+    const newStart = /** @type {Column} */ (numbers("New log start", ({ offset }) => offset));
+    return {
+      verb: "Delete",
+      preview: [
+        notice("warn", `${amount} will be lost for good`, "Groups that have not read them yet never will."),
+        targetTable(targets, newStart, column("Deleted", lost), column("Kept", kept)),
+        note,
+      ],
+      confirmation: ["Type the topic's name to confirm", topic],
+      apply: async (tally) => {
+        await deleteBefore(tally, topic, targets);
+        return { text: `Deleted ${recordsText(lost)} of ${topic}.`, route: location.hash };
+      },
     };
-    return { verb: "Delete", preview, apply };
-  });
+  };
+  openChange(`Delete records of ${topic}`, position.fields, plan, onEnd);
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialog that writes one record.
 
-import { ApiError, Cluster, call, checked } from "./api.js";
+import { ApiError, Cluster, call } from "./api.js";
+import { openChange } from "./change.js";
 import { h, route } from "./dom.js";
 import { bytes, sum } from "./format.js";
 import { encode, InputError, parseInteger, parsePairs } from "./input.js";
 import { preview } from "./record.js";
-import { definitions, field, openChange, select } from "./widgets.js";
+import { onTopic } from "./rights.js";
+import { definitions, field, select } from "./widgets.js";
 
 /** In base64, it fits into a call. */
 const MAX_RECORD_BYTES = 180 * 1024;
@@ -37,20 +39,39 @@ function bytesEditor(label, input) {
 }
 
 /**
- * @param {string} topic
+ * @param {Awaited<ReturnType<Cluster["partitions"]>>} partitions
  * @param {string} typed the partition, if the user has chosen one
  * @param {string | null} key
  */
-async function choosePartition(topic, typed, key) {
-  const partitions = await new Cluster().partitions([topic]);
+async function choosePartition(partitions, typed, key) {
   const online = partitions.filter(({ leader }) => leader >= 0);
   let index = online[Math.floor(Math.random() * online.length)]?.partition ?? 0;
   if (typed.trim() !== "") index = parseInteger(typed, "The partition");
-  else if (key !== null) index = await call("PartitionOfKey", { topic, key });
+  else if (key !== null) index = await call("PartitionOfKey", { topic: partitions[0].topic, key });
   const chosen = partitions.find(({ partition }) => partition === index);
   if (!chosen) throw new InputError(`There is no partition ${index}.`);
   if (chosen.leader < 0) throw new ApiError(`Partition ${index} is offline.`);
   return chosen;
+}
+
+/**
+ * @param {import("./change.js").Tally} tally
+ * @param {import("./api.js").TopicPartition} record
+ */
+async function send(tally, record) {
+  const { topic, partition } = record;
+  const { leader } = await choosePartition(await new Cluster().partitions([topic]), String(partition), null);
+  const results = (/** @type {import("./api.js").Message} */ { responses }) => {
+    const [result] = responses[0].partitionResponses;
+    return [{ ...result, errorMessage: result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage }];
+  };
+  const [{ baseOffset }] = results(
+    await tally.send("Produce", record, { node: leader, parts: ["the record"], results }),
+  );
+  return {
+    text: `The record has offset ${baseOffset} in partition ${partition}.`,
+    route: route("topics", topic, "records", partition, baseOffset),
+  };
 }
 
 /** @param {string} topic */
@@ -62,29 +83,28 @@ export function produceRecord(topic) {
   const headerLines = h("textarea", { rows: 2, placeholder: "name=value, one per line", spellcheck: "false" });
   const typed = h("input", { inputmode: "numeric", placeholder: "By the key, as Java's producer chooses" });
   const fields = [...editors.map(({ element }) => element), field("Headers", headerLines), field("Partition", typed)];
-  openChange(`Produce to ${topic}`, fields, async () => {
+  openChange(`Produce to ${topic}`, fields, async (basis) => {
     const [key, value] = editors.map(({ read }) => read());
     const pairs = parsePairs(headerLines.value, "headers");
     if (sum([key.size, value.size, headerLines.value.length]) > MAX_RECORD_BYTES)
       throw new InputError(
         `The console writes records of up to ${bytes(MAX_RECORD_BYTES)}. Use ottla produce for larger ones.`,
       );
-    const { partition } = await choosePartition(topic, typed.value, key.base64);
+    await basis.need(onTopic("Write", topic));
+    const { partition, replicas, isr } = await choosePartition(await basis.partitions(topic), typed.value, key.base64);
     const headers = pairs.map((pair) => ({ name: pair.name, value: encode(pair.value, "text", "A header")?.[0] }));
-    const apply = async () => {
-      const { leader } = await choosePartition(topic, String(partition), null);
-      const response = await call(
-        "Produce",
-        { topic, partition, key: key.base64, value: value.base64, headers },
-        leader,
-      );
-      const [result] = response.responses[0].partitionResponses;
-      const { baseOffset } = checked({
-        ...result,
-        errorMessage: result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage,
-      });
-      location.hash = route("topics", topic, "records", partition, baseOffset);
-    };
+    const record = { topic, partition, key: key.base64, value: value.base64, headers };
+    const rules = await call("CheckProduce", record);
+    if (isr.length < Math.min(rules.minInSync, replicas.length))
+      throw new ApiError(`Partition ${partition} has fewer in-sync replicas than min.insync.replicas.`);
+    // The id of a schema is behind a zero byte, or in a header.
+    const lacksSchema = (/** @type {string | null} */ base64, /** @type {string} */ part) =>
+      base64 !== null && !atob(base64).startsWith("\0") && !pairs.some(({ name }) => name === `__${part}_schema_id`);
+    if (
+      (rules.validatesKey && lacksSchema(key.base64, "key")) ||
+      (rules.validatesValue && lacksSchema(value.base64, "value"))
+    )
+      throw new InputError("The topic accepts only records with a registered schema. Use ottla produce --encode.");
     const summary = definitions([
       ["Partition", partition],
       ["Key", key.shown],
@@ -92,9 +112,14 @@ export function produceRecord(topic) {
       ...pairs.map((pair) => [`Header ${pair.name}`, pair.value]),
     ]);
     const effect =
-      value.base64 === null
-        ? "In a compacted topic, a null value deletes its key."
-        : "Consumers get this record like any other.";
-    return { verb: "Produce", preview: [summary, h("p", "muted", effect, " It cannot be taken back.")], apply };
+      value.base64 === null && rules.isCompacted
+        ? "The topic is compacted, so this null value deletes its key."
+        : `Consumers get this record like any other.${rules.isCompacted ? " It replaces the older ones of its key." : ""}`;
+    return {
+      verb: "Produce",
+      preview: [summary, h("p", "muted", effect, " It cannot be taken back.")],
+      apply: (tally) => send(tally, record),
+      ifUnknown: `Look at the newest records of partition ${partition} before you produce it again.`,
+    };
   });
 }

@@ -1,86 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a share group's page has for queues: its settings, and its dead letters with their redrive.
+// What a share group's page has for queues: its settings, and its dead letters.
 
 import { ApiError, call, checked } from "./api.js";
 import { h, link, show } from "./dom.js";
-import { atLeast, count, plural, sum, timeInSeconds } from "./format.js";
-import { InputError } from "./input.js";
+import { atLeast, count, timeInSeconds } from "./format.js";
 import { preview } from "./record.js";
+import { CAUSES, causeChoice, redrive, rightToRedrive, total } from "./redrive.js";
+import { offer } from "./rights.js";
 import { settingsTable, settingValue } from "./settings.js";
 import { Table, texts } from "./table.js";
-import { badge, button, definitions, field, notice, openChange, section, select } from "./widgets.js";
+import { badge, button, definitions, section } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
-/** @typedef {{topic: string, isComplete: boolean, aborted: number, ends: Message[], counts: Message[], letters: Message[]}} Report */
 
 const [TOPIC, GROUP] = [2, 32];
-/** @type {Record<string, string>} */
-const CAUSES = { rejected: "Rejected", "delivery-limit": "Delivery limit", expired: "Expired", other: "Other" };
-
-function causeChoice() {
-  return select([["", "All causes"], ...Object.entries(CAUSES)]);
-}
-
-/**
- * @param {Report} report
- * @param {"records" | "missing"} kind
- */
-function total({ counts }, kind) {
-  return sum(counts.map((one) => one[kind]));
-}
-
-/** @param {Report} report */
-function redrivePreview(report) {
-  const missing = total(report, "missing");
-  return [
-    definitions(
-      report.counts.map(({ topic, cause, records }) => [`${CAUSES[cause]}, to ${topic}`, plural(records, "record")]),
-      "even",
-    ),
-    notice(
-      "warn",
-      "Every group of these topics reads them again",
-      "They go to the end of their partitions. In a compacted topic they replace later records of their keys. Two redrives of a group at the same time both send them.",
-    ),
-    missing > 0 &&
-      notice(
-        "warn",
-        `${plural(missing, "record")} cannot be sent`,
-        "They are deleted, and their dead letters have no copy.",
-      ),
-    report.aborted > 0 && notice("info", `${plural(report.aborted, "record")} of aborted transactions will be skipped`),
-    !report.isComplete &&
-      notice("info", "There are more dead letters", "Redrive again for the next ones, or use ottla group redrive."),
-  ];
-}
-
-/**
- * @param {string} group
- * @param {string} chosen a cause
- * @param {(sent: number) => void} done
- */
-function redrive(group, chosen, done) {
-  const choice = causeChoice();
-  choice.value = chosen;
-  openChange("Redrive dead letters", field("Cause", choice), async () => {
-    const cause = choice.value;
-    /** @type {Report} */
-    const planned = await call("DeadLetters", { group, cause });
-    if (planned.isComplete && planned.counts.length === 0) throw new InputError("There are no such dead letters.");
-    let sent = 0;
-    const apply = async () => {
-      for (let isComplete = false; !isComplete; ) {
-        /** @type {Report} */
-        const report = await call("Redrive", { group, cause, topic: planned.topic, ends: planned.ends });
-        sent += total(report, "records");
-        isComplete = report.isComplete;
-      }
-      done(sent);
-    };
-    return { verb: `Send ${plural(total(planned, "records"), "record")}`, preview: redrivePreview(planned), apply };
-  });
-}
 
 /** @param {Message} letter */
 function origin({ topic, partition, offset, hasOriginal, isMissing }) {
@@ -111,16 +45,13 @@ function deadLetters(page, group) {
   const table = new Table(columns, { empty: "" });
   const cause = causeChoice();
   cause.ariaLabel = "Show cause";
-  const [summary, outcome] = [h("span", "muted"), h("div", "stack")];
-  const done = (/** @type {number} */ sent) => {
-    show(outcome, notice("good", `Sent ${plural(sent, "record")} again`));
-    refresh();
-  };
+  const summary = h("span", "muted");
+  const open = () => redrive(group, cause.value, refresh);
   const tools = h(
     "div",
     { class: "actions", hidden: true },
     cause,
-    page.session.mayWrite && button("Redrive", () => redrive(group, cause.value, done), "primary"),
+    offer(page, rightToRedrive(group), button("Redrive", open, "primary")),
     summary,
   );
   const load = async () => {
@@ -131,7 +62,7 @@ function deadLetters(page, group) {
       throw new ApiError(
         "This group has no dead-letter topic, so records that fail are dropped. Set errors.deadletterqueue.topic.name.",
       );
-    /** @type {Report} */
+    /** @type {import("./redrive.js").Report} */
     const report = await call("DeadLetters", { group, cause: cause.value });
     const all = total(report, "records") + total(report, "missing");
     show(
@@ -139,6 +70,7 @@ function deadLetters(page, group) {
       `${atLeast(count(all), Number(!report.isComplete))} not redriven in `,
       link(report.topic, "topics", report.topic),
       all > report.letters.length && `; the first ${report.letters.length} are shown`,
+      report.isOtherRunning && badge("info", "A redrive is running"),
     );
     tools.hidden = false;
     table.options.empty = "There are no such dead letters.";
@@ -152,7 +84,7 @@ function deadLetters(page, group) {
   };
   const refresh = page.poll(async () => table.update(await load().catch(explain)), 20_000, { parts: [table.element] });
   cause.addEventListener("change", refresh);
-  return h("div", "stack", tools, outcome, table.element);
+  return h("div", "stack", tools, table.element);
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import { call, checked } from "./api.js";
 import { h } from "./dom.js";
-import { byteRate } from "./format.js";
+import { quotaButtons, quotaText } from "./quota_changes.js";
 import { Table, texts } from "./table.js";
 
 /** @typedef {{entityType: string, entityName: string | null}[]} Entity a null name stands for the default */
@@ -24,8 +24,7 @@ function entityLabel(entity) {
 
 /** @param {Quota["values"][number]} quota */
 function limit({ key, value }) {
-  const text = key.endsWith("byte_rate") ? byteRate(value) : `${value}${key.endsWith("percentage") ? "%" : "/s"}`;
-  return h("div", {}, h("span", "muted mono", `${key} `), h("span", "nowrap", text));
+  return h("div", {}, h("span", "muted mono", `${key} `), h("span", "nowrap", quotaText(key, value)));
 }
 
 /** @param {import("./page.js").Page} page */
@@ -35,6 +34,8 @@ export function quotaTable(page) {
     texts("Applies to", ({ entity }) => entityLabel(entity), "name strong"),
     { title: "Limits on each broker", cell: ({ values }) => values.map(limit) },
   ];
+  if (page.session.mayWrite)
+    columns.push({ title: "", cell: ({ entity }) => quotaButtons(page, [entityLabel(entity), entity], refresh) });
   const table = new Table(columns, {
     empty: "",
     filter: ["Filter quotas", ({ entity, values }) => [entityLabel(entity), ...values.map(({ key }) => key)].join(" ")],
@@ -51,5 +52,6 @@ export function quotaTable(page) {
       table.update([]);
     }
   };
-  return { element: table.element, refresh: page.poll(load, undefined, { parts: [table.element] }) };
+  const refresh = page.poll(load, undefined, { parts: [table.element] });
+  return table.element;
 }

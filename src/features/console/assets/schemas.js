@@ -2,11 +2,13 @@
 // The subjects of the schema registry, their versions, and what changed between two of them.
 
 import { call } from "./api.js";
+import { openChange } from "./change.js";
 import { h, link, route, show } from "./dom.js";
 import { SCHEMA_TYPES } from "./format.js";
 import { InputError } from "./input.js";
+import { offer, onTopic } from "./rights.js";
 import { Table, texts } from "./table.js";
-import { button, definitions, field, form, notice, openChange, openDialog, section, select, stat } from "./widgets.js";
+import { button, definitions, field, form, notice, openDialog, section, select, stat } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -48,7 +50,7 @@ function verdict(direction, meaning, reasons) {
 }
 
 /** @param {Message} difference */
-function differenceView({ lines, backward, forward }) {
+function differenceView({ lines, backward, forward, warnings = [] }) {
   const shown = lines
     .slice(0, MAX_LINES)
     .map((/** @type {string} */ line) => h("span", { "+": "added", "-": "removed" }[line[0]] ?? "muted", line));
@@ -56,6 +58,12 @@ function differenceView({ lines, backward, forward }) {
   return h(
     "div",
     "stack",
+    warnings.length > 0 &&
+      notice(
+        "warn",
+        "The registry accepts this, but protoc does not",
+        warnings.map((/** @type {string} */ warning) => h("span", "reason", warning)),
+      ),
     verdict("backward", "Consumers with the new schema can read old records.", backward),
     verdict("forward", "Consumers with the old schema can read new records.", forward),
     lines.length ? h("pre", "schema", shown, rest) : h("p", "muted", "The texts are the same."),
@@ -92,16 +100,31 @@ function openCheck(subject, { version, text }) {
 function openRegister(subject, { version, text }) {
   const editor = h("textarea", { rows: 14, spellcheck: "false" });
   editor.value = text;
-  openChange("New version", field("New schema", editor), async () => {
+  openChange("New version", field("New schema", editor), async (basis) => {
     const change = { subject, old: String(version), draft: editor.value };
-    if (change.draft === text) throw new InputError("Nothing has changed.");
+    const { versions } = await basis.read("The subject", () => call("Subject", { subject, version: change.old }));
     const found = await call("SchemaDifference", change);
+    const { mode, version: known } = await call("CheckRegisterSchema", change);
+    if (mode !== "READWRITE") throw new InputError(`The subject is in the mode ${mode}, so it takes no new version.`);
+    if (known > 0) {
+      const latest = known < versions.at(-1) ? `, and version ${versions.at(-1)} would stay the latest` : "";
+      throw new InputError(`This schema is version ${known} already. The registry would add no version${latest}.`);
+    }
     if (!found.isAccepted) throw new InputError(`The subject would reject this schema. ${found.reasons.join(" ")}`);
-    const apply = async () => {
-      location.hash = route("schemas", subject, (await call("RegisterSchema", change)).version);
+    return {
+      verb: "Register",
+      preview: section(`Changes from version ${version}`, differenceView(found)),
+      apply: async (tally) => {
+        const added = (await tally.send("RegisterSchema", change, { parts: ["the new version"] })).version;
+        return { text: `The schema is version ${added} of ${subject}.`, route: route("schemas", subject, added) };
+      },
     };
-    return { verb: "Register", preview: section(`Changes from version ${version}`, differenceView(found)), apply };
   });
+}
+
+/** @param {string} subject */
+function rightToRegister(subject) {
+  return onTopic("Write", subject.replace(/^:\.[^:]*:/, "").replace(/-(key|value)$/, ""));
 }
 
 /**
@@ -152,7 +175,11 @@ export function subjectPage(page, subject, version = "latest", base = undefined)
         versionChoice("Show", shown.versions, shown.version, (one) => route("schemas", subject, one)),
         versionChoice("Compare with", earlier, old, (one) => route("schemas", subject, shown.version, one)),
         button("Check a change", () => openCheck(subject, shown)),
-        page.session.mayWrite && button("New version", () => openRegister(subject, shown), "primary"),
+        offer(
+          page,
+          rightToRegister(subject),
+          button("New version", () => openRegister(subject, shown), "primary"),
+        ),
       ),
       changes,
       references.length > 0 && section("References", definitions(references)),

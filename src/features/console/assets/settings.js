@@ -3,9 +3,11 @@
 
 import { call, checked } from "./api.js";
 import { h, route } from "./dom.js";
-import { bytes, duration } from "./format.js";
+import { settingMeaning } from "./format.js";
+import { offer } from "./rights.js";
+import { editSetting, rightToAlter } from "./setting_changes.js";
 import { Table, texts } from "./table.js";
-import { badge, checkbox, field, openForm } from "./widgets.js";
+import { badge, checkbox } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
@@ -27,35 +29,11 @@ const SOURCES = [
 export function settingValue({ name, value, isSensitive }) {
   if (isSensitive) return badge("plain", "Hidden");
   if (value === null) return h("span", "muted", "not set");
-  const amount = /^\d{4,15}$/.test(value) ? Number(value) : 0;
-  const meaning = name.endsWith(".ms") ? duration(amount / 1000) : name.endsWith(".bytes") && bytes(amount);
-  return [h("span", "mono", value), amount > 0 && meaning && h("span", "muted nowrap", ` ${meaning}`)];
-}
-
-/**
- * @param {object} resource
- * @param {Message} setting
- * @param {number | undefined} node
- * @param {() => void} done
- */
-function editSetting(resource, setting, node, done) {
-  const value = h("input", { value: setting.value ?? "", type: setting.isSensitive ? "password" : "text" });
-  const reset = checkbox("Remove the override", () => {
-    value.disabled = reset.input.checked;
-  });
-  openForm(
-    setting.name,
-    [h("p", "muted", setting.documentation), field("Value", value), reset.element],
-    "Save",
-    async () => {
-      const change = reset.input.checked
-        ? { configOperation: 1, value: null }
-        : { configOperation: 0, value: value.value };
-      const resources = [{ ...resource, configs: [{ name: setting.name, ...change }] }];
-      checked((await call("IncrementalAlterConfigs", { resources }, node)).responses[0]);
-      done();
-    },
+  // Of "7 ms", only the unit is new.
+  const meaning = settingMeaning(name, value).replace(/^(\d+) (ms|B|B\/s)$/, (all, number, unit) =>
+    number === value ? unit : all,
   );
+  return [h("span", "mono", value), meaning && h("span", "muted nowrap", ` ${meaning}`)];
 }
 
 /**
@@ -90,12 +68,14 @@ export function settingsTable(page, resource, node, names = /./) {
         {
           type: "button",
           "aria-label": `Edit ${setting.name}`,
-          "data-value": setting.value ?? "",
+          "data-value": `${setting.configSource} ${setting.value}`,
           click: () => editSetting(resource, setting, node, refresh),
         },
         "Edit",
       );
-    columns.push({ title: "", kind: "number", cell: (setting) => !setting.readOnly && edit(setting) });
+    const cell = (/** @type {Message} */ setting) =>
+      !setting.readOnly && offer(page, rightToAlter(resource), edit(setting));
+    columns.push({ title: "", kind: "number", cell });
   }
   const table = new Table(columns, {
     empty: "All settings have their defaults.",

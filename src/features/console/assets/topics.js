@@ -3,29 +3,16 @@
 
 import { call, checked, groupBy, keyOf } from "./api.js";
 import { addHistories, chart, trafficCards } from "./charts.js";
-import { h, link, route, show } from "./dom.js";
+import { h, link, show } from "./dom.js";
 import { atLeast, byteRate, bytes, count, plural, recordRate, sum } from "./format.js";
 import { groupTable } from "./groups.js";
 import { clientTable } from "./clients.js";
 import { topicHistory } from "./history.js";
-import { InputError, parseInteger, parsePairs } from "./input.js";
-import { deleteRecords } from "./offsets.js";
-import { produceRecord } from "./produce.js";
 import { recordBrowser } from "./records.js";
-import { settingsTable, settingValue } from "./settings.js";
+import { settingsTable } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
-import {
-  badge,
-  button,
-  checkbox,
-  definitions,
-  deleteButton,
-  field,
-  notice,
-  openChange,
-  stat,
-  tabs,
-} from "./widgets.js";
+import { newTopicButton, topicButtons } from "./topic_changes.js";
+import { badge, checkbox, stat, tabs } from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./page.js").Page} Page */
@@ -74,46 +61,6 @@ async function loadHistories(cluster, topics) {
   const partsOf = (/** @type {number} */ at) =>
     results.map(({ result }) => ({ history: result[at], brokers: result[topics.length] }));
   return new Map(topics.map((name, at) => [name, addHistories(partsOf(at))]));
-}
-
-function createTopic() {
-  const name = h("input", { required: true, maxlength: 249 });
-  const optional = () => h("input", { type: "number", min: 1, placeholder: "Default" });
-  const [partitions, factor] = [optional(), optional()];
-  const settings = h("textarea", {
-    rows: 4,
-    placeholder: "retention.ms=604800000\ncleanup.policy=compact",
-    spellcheck: "false",
-  });
-  const fields = [
-    field("Name", name),
-    h("div", "pair", field("Partitions", partitions), field("Replication factor", factor)),
-    field("Settings, one per line", settings),
-  ];
-  const plan = async () => {
-    const configs = parsePairs(settings.value, "settings");
-    for (const [setting, lines] of groupBy(configs, (one) => one.name))
-      if (lines.length > 1) throw new InputError(`${setting} is given more than once.`);
-    const topic = {
-      name: name.value,
-      numPartitions: Number(partitions.value || -1),
-      replicationFactor: Number(factor.value || -1),
-      configs,
-    };
-    const apply = async () => {
-      checked((await call("CreateTopics", { topics: [topic], timeoutMs: 10_000 })).topics[0]);
-      location.hash = route("topics", topic.name);
-    };
-    const shape = [
-      ["Name", topic.name],
-      ["Partitions", partitions.value || "default"],
-      ["Replication factor", factor.value || "default"],
-    ];
-    const preview =
-      configs.length > 0 && definitions([...shape, ...configs.map((one) => [one.name, settingValue(one)])], "even");
-    return { verb: "Create with these settings", preview, apply };
-  };
-  openChange("New topic", fields, plan, "Create");
 }
 
 /**
@@ -187,7 +134,7 @@ export function topicsPage(page, onlyProblems) {
   page.render(
     "Topics",
     {
-      actions: [summary, link("Trash", "trash"), page.session.mayWrite && button("New topic", createTopic, "primary")],
+      actions: [summary, link("Trash", "trash"), newTopicButton(page)],
     },
     table.element,
   );
@@ -263,37 +210,6 @@ function replicaBadges({ replicas, isr, leader, logEnds, adding, removing }) {
   });
 }
 
-/**
- * @param {string} name
- * @param {() => void} done
- */
-function addPartitions(name, done) {
-  const input = h("input", { required: true, inputmode: "numeric" });
-  openChange("Add partitions", field("New total", input), async () => {
-    const present = checked((await call("Metadata", { topics: [{ name }] })).topics[0]).partitions.length;
-    const total = parseInteger(input.value, "The new total", present + 1);
-    const preview = [
-      definitions([
-        ["Topic", name],
-        ["Partitions", `${count(present)} → ${count(total)}`],
-      ]),
-      notice(
-        "warn",
-        "This cannot be undone",
-        "Most keys go to another partition from now on, so their new records can be read before their old ones.",
-      ),
-    ];
-    const apply = async () => {
-      checked(
-        (await call("CreatePartitions", { topics: [{ name, count: total, assignments: null }], timeoutMs: 10_000 }))
-          .results[0],
-      );
-      done();
-    };
-    return { verb: `Add ${plural(total - present, "partition")}`, preview, apply };
-  });
-}
-
 function partitionTable() {
   /** @type {import("./table.js").Column<Partition>[]} */
   const columns = [
@@ -320,16 +236,7 @@ function partitionTable() {
  * @param {string[]} place the partition and offset of a record
  */
 export function topicPage(page, topic, tab = "records", ...place) {
-  const remove = async () => {
-    checked((await call("DeleteTopics", { topicNames: [topic], timeoutMs: 10_000 })).responses[0]);
-    location.hash = route("topics");
-  };
-  const actions = page.session.mayWrite && [
-    button("Produce record", () => produceRecord(topic), "primary"),
-    button("Add partitions", () => addPartitions(topic, refresh)),
-    button("Delete records", () => deleteRecords(topic, () => dispatchEvent(new Event("hashchange")))),
-    deleteButton("topic", topic, "All its records are lost once it leaves the trash, which may be at once.", remove),
-  ];
+  const actions = topicButtons(page, topic, () => refresh());
   const cards = h("div", "grid four");
   const partitions = partitionTable();
   /** @type {Record<string, () => Node>} */

@@ -2,21 +2,25 @@
 // The deleted topics that the brokers still have, and the dialog that brings one back.
 
 import { call } from "./api.js";
+import { openChange } from "./change.js";
 import { h, link, show } from "./dom.js";
 import { bytes, capitalized, count, timeInSeconds } from "./format.js";
+import { ALTER_CLUSTER, offer } from "./rights.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, definitions, field, notice, openChange, rowButton } from "./widgets.js";
+import { badge, definitions, field, notice, rowButton } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 
 /**
  * @param {Message} topic
- * @param {(name: string, warning: string) => void} done
+ * @param {() => void} onEnd
  */
-function undelete({ id, name: oldName, partitions, since }, done) {
+function undelete({ id, name: oldName, partitions, since }, onEnd) {
   const input = h("input", { required: true, maxlength: 249, value: oldName });
-  openChange(`Undelete ${oldName}`, field("Name", input), async () => {
+  /** @type {Parameters<typeof openChange>[2]} */
+  const plan = async () => {
     const name = input.value;
+    await call("CheckUndelete", { id, name });
     const preview = [
       definitions([
         ["Name", name],
@@ -29,8 +33,16 @@ function undelete({ id, name: oldName, partitions, since }, done) {
         "Its records and settings come back, but not the offsets of its groups. Transactions that were open in it are aborted.",
       ),
     ];
-    return { verb: "Undelete", preview, apply: async () => done(name, (await call("Undelete", { id, name })).warning) };
-  });
+    return {
+      verb: "Undelete",
+      preview,
+      apply: async (tally) => {
+        const { warning } = await tally.send("Undelete", { id, name }, { parts: [`the topic ${name}`] });
+        return { text: ["The topic is back: ", link(name, "topics", name), `. ${warning}`] };
+      },
+    };
+  };
+  openChange(`Undelete ${oldName}`, field("Name", input), plan, onEnd);
 }
 
 /** @param {Message} topic */
@@ -45,12 +57,7 @@ function trashState({ state, isComplete }) {
 
 /** @param {import("./page.js").Page} page */
 export function trashPage(page) {
-  const [outcome, notes] = [h("div", "stack"), h("div", "stack")];
-  /** @type {Parameters<typeof undelete>[1]} */
-  const done = (name, warning) => {
-    show(outcome, notice(warning ? "warn" : "good", "The topic is back", link(name, "topics", name), ` ${warning}`));
-    refresh();
-  };
+  const notes = h("div", "stack");
   /** @type {import("./table.js").Column<Message>[]} */
   const columns = [
     texts("Topic", ({ name }) => name, "name strong"),
@@ -63,10 +70,14 @@ export function trashPage(page) {
   const action = (/** @type {Message} */ topic) =>
     topic.state === "deleted" &&
     topic.isComplete &&
-    rowButton("Undelete", `${topic.name} ${topic.id}`, () => undelete(topic, done));
+    offer(
+      page,
+      ALTER_CLUSTER,
+      rowButton("Undelete", `${topic.name} ${topic.id}`, () => undelete(topic, refresh)),
+    );
   if (page.session.mayWrite) columns.push({ title: "", kind: "number", cell: action });
   const table = new Table(columns, { empty: "The trash is empty.", filter: ["Filter topics", ({ name }) => name] });
-  page.render("Trash", { parent: ["Topics", "topics"] }, outcome, notes, table.element);
+  page.render("Trash", { parent: ["Topics", "topics"] }, notes, table.element);
   const refresh = page.poll(async () => {
     const { topics, gaps } = await call("Trash");
     table.update(topics);

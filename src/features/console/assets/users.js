@@ -2,15 +2,20 @@
 // The SCRAM users, and the dialogs that add one, change its password and delete it.
 
 import { call, checked } from "./api.js";
+import { openChange } from "./change.js";
 import { h } from "./dom.js";
+import { plural } from "./format.js";
 import { InputError } from "./input.js";
+import { ALTER_CLUSTER, offer } from "./rights.js";
 import { Table, texts } from "./table.js";
-import { badge, button, definitions, field, notice, openChange, openForm, rowButton, typedName } from "./widgets.js";
+import { badge, button, definitions, field, notice, rowButton } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
 
 const MECHANISMS = ["Unknown", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+const NEW_CREDENTIALS = [1, 2].map((mechanism) => ({ mechanism, iterations: 4096 }));
+const RESOURCE_NOT_FOUND = 91;
 
 /** @returns {Promise<Message[]>} */
 async function loadUsers() {
@@ -26,53 +31,100 @@ function ownUserWarning({ session }, name) {
 }
 
 /**
+ * @param {import("./change.js").Basis} basis
+ * @param {string} name
+ * @returns {Promise<Message[]>} the mechanisms with their iterations
+ */
+async function readCredentials(basis, name) {
+  await basis.need(ALTER_CLUSTER);
+  return basis.read("The user", async () => {
+    const [found] = checked(await call("DescribeUserScramCredentials", { users: [{ name }] })).results;
+    return found.errorCode === RESOURCE_NOT_FOUND ? [] : checked(found).credentialInfos;
+  });
+}
+
+/**
+ * @param {string} name
+ * @param {Message[]} credentials
+ */
+function userSummary(name, credentials) {
+  const lines = credentials.map((one) => [MECHANISMS[one.mechanism], plural(one.iterations, "iteration")]);
+  return definitions([["User", name], ...lines]);
+}
+
+/** @param {Message[]} credentials */
+function byMechanism(credentials) {
+  return { parts: credentials.map(({ mechanism }) => MECHANISMS[mechanism]), results: (/** @type {any} */ all) => all };
+}
+
+/**
+ * A new password keeps the user's mechanisms and iterations.
  * @param {Page} page
  * @param {string | undefined} user
- * @param {() => void} done
+ * @param {() => void} onEnd
  */
-function editUser(page, user, done) {
-  const name = h("input", { required: true, value: user, autocomplete: "off", autocapitalize: "none" });
-  const [password, repeated] = [0, 1].map(() =>
+function editUser(page, user, onEnd) {
+  const nameInput = h("input", { required: true, value: user, autocomplete: "off", autocapitalize: "none" });
+  const [passwordInput, repeated] = [0, 1].map(() =>
     h("input", { required: true, type: "password", autocomplete: "new-password" }),
   );
   const fields = [
     !isSecureContext &&
       notice("warn", "This connection is not encrypted", "Set ottla.https.listener to protect passwords."),
-    !user && field("Name", name),
-    field("Password", password),
+    !user && field("Name", nameInput),
+    field("Password", passwordInput),
     field("Password again", repeated),
   ];
-  openChange(user ? `New password for ${user}` : "New user", fields, async () => {
-    const change = { name: user ?? name.value, password: password.value };
-    if (repeated.value !== change.password) throw new InputError("The passwords differ.");
-    if (!user && /^User:|^\s|\s$/.test(change.name))
+  /** @type {Parameters<typeof openChange>[2]} */
+  const plan = async (basis) => {
+    const [name, password] = [user ?? nameInput.value, passwordInput.value];
+    if (repeated.value !== password) throw new InputError("The passwords differ.");
+    if (!user && /^User:|^\s|\s$/.test(name))
       throw new InputError("Write the name without User: and without spaces around it.");
-    if (!user && (await loadUsers()).some((one) => one.user === change.name))
-      throw new InputError("This user exists already.");
+    const present = await readCredentials(basis, name);
+    if (!user && present.length > 0) throw new InputError("This user exists already.");
+    if (user && present.length === 0) throw new InputError("This user does not exist any more.");
+    const credentials = user ? present : NEW_CREDENTIALS;
     const preview = [
-      definitions([
-        ["User", change.name],
-        ["Mechanisms", MECHANISMS.slice(1).join(", ")],
-      ]),
+      userSummary(name, credentials),
       h("p", "muted", user ? "New connections need the new password at once." : "Its ACLs decide what it may do."),
-      ownUserWarning(page, change.name),
+      ownUserWarning(page, name),
     ];
-    return { verb: "Save", preview, apply: () => call("SetUser", change).finally(done) };
-  });
+    return {
+      verb: "Save",
+      preview,
+      ifUnknown: "To be sure of the password, set it again.",
+      apply: async (tally) => {
+        await tally.send("SetUser", { name, password, credentials }, byMechanism(credentials));
+        return { text: user ? `The user ${name} has the new password.` : `The user ${name} was created.` };
+      },
+    };
+  };
+  openChange(user ? `New password for ${user}` : "New user", fields, plan, onEnd);
 }
 
 /**
  * @param {Page} page
  * @param {string} name
- * @param {() => void} done
+ * @param {() => void} onEnd
  */
-function deleteUser(page, name, done) {
-  const typed = typedName("Type its name to confirm", name);
-  const consequence = h("p", {}, "It can no longer log in. Its open connections, ACLs and quotas stay.");
-  openForm(`Delete ${name}?`, [consequence, ownUserWarning(page, name), typed.element], "Delete", async () => {
-    typed.check();
-    await call("DeleteUser", { name }).finally(done);
-  });
+function deleteUser(page, name, onEnd) {
+  /** @type {Parameters<typeof openChange>[2]} */
+  const plan = async (basis) => {
+    const credentials = await readCredentials(basis, name);
+    if (credentials.length === 0) throw new InputError("This user does not exist any more.");
+    const consequence = h("p", {}, "It can no longer log in. Its open connections, ACLs and quotas stay.");
+    return {
+      verb: "Delete",
+      preview: [userSummary(name, credentials), consequence, ownUserWarning(page, name)],
+      confirmation: ["Type its name to confirm", name],
+      apply: async (tally) => {
+        await tally.send("DeleteUser", { name, credentials }, byMechanism(credentials));
+        return { text: `The user ${name} was deleted.` };
+      },
+    };
+  };
+  openChange(`Delete ${name}`, null, plan, onEnd);
 }
 
 /** @param {Page} page */
@@ -94,15 +146,12 @@ export function usersPage(page) {
       rowButton("Change password", user, () => editUser(page, user, refresh)),
       rowButton("Delete", user, () => deleteUser(page, user, refresh)),
     );
-  if (page.session.mayWrite) columns.push({ title: "", cell: actions });
+  if (page.session.mayWrite) columns.push({ title: "", cell: (user) => offer(page, ALTER_CLUSTER, actions(user)) });
   const table = new Table(columns, {
     empty: "There are no SCRAM users.",
     filter: ["Filter users", ({ user }) => user],
   });
-  page.render(
-    "Users",
-    { actions: page.session.mayWrite && button("New user", () => editUser(page, undefined, refresh), "primary") },
-    table.element,
-  );
+  const add = button("New user", () => editUser(page, undefined, refresh), "primary");
+  page.render("Users", { actions: offer(page, ALTER_CLUSTER, add) }, table.element);
   const refresh = page.poll(async () => table.update(await loadUsers()), 30_000);
 }

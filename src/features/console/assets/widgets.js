@@ -165,77 +165,19 @@ export function openDialog(title, kind, ...content) {
  * @param {Children} fields
  * @param {string} verb
  * @param {() => Promise<unknown>} submit
+ * @param {string} failure the title of an error
  */
-export function form(fields, verb, submit) {
+export function form(fields, verb, submit, failure = "That did not work") {
   const problem = h("div", "stack");
-  const send = h("button", { class: /^(Delete|Reset)/.test(verb) ? "danger" : "primary" }, verb);
+  const send = h("button", "primary", verb);
   const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     send.disabled = true;
     show(problem);
-    await submit().catch((error) => show(problem, notice("bad", "That did not work", error.message)));
+    await submit().catch((error) => show(problem, notice("bad", failure, error.message)));
     send.disabled = false;
   };
   return h("form", { class: "stack", submit: onSubmit }, fields, problem, send);
-}
-
-/**
- * A form in a dialog, which closes when `submit` succeeds.
- * @param {string} title
- * @param {Children} fields
- * @param {string} verb
- * @param {() => Promise<unknown>} submit
- */
-export function openForm(title, fields, verb, submit) {
-  const dialog = openDialog(
-    title,
-    "small",
-    form(fields, verb, () => submit().then(() => dialog.close())),
-  );
-  dialog.querySelector("input")?.focus();
-}
-
-/**
- * @typedef {object} Change
- * @property {Children} [preview] what will happen; without it, the change needs no confirmation
- * @property {string} verb
- * @property {() => Promise<unknown>} apply does exactly what the preview says
- */
-
-/**
- * A dialog in two steps: a form, and then the confirmation of the change that `plan` makes of it.
- * @param {string} title
- * @param {Children} fields
- * @param {() => Promise<Change>} plan changes nothing
- * @param {string} firstVerb
- */
-export function openChange(title, fields, plan, firstVerb = "Preview") {
-  const editor = form(fields, firstVerb, async () => {
-    const { preview, verb, apply } = await plan();
-    const finish = () => apply().then(() => dialog.close());
-    if (!preview) return finish();
-    const confirmation = form(preview, verb, finish);
-    const back = confirmation.appendChild(button("Back", () => confirmation.replaceWith(editor)));
-    // The second half of a double click, or a repeated Enter, must not confirm.
-    confirmation.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
-    editor.replaceWith(confirmation);
-    (confirmation.querySelector("input") ?? back).focus({ preventScroll: true });
-  });
-  const dialog = openDialog(title, "medium", editor);
-  dialog.querySelector("input")?.focus();
-}
-
-/**
- * A field in which the user confirms by typing a name; `check` throws unless it is there.
- * @param {string} label
- * @param {string} name
- */
-export function typedName(label, name) {
-  const typed = h("input", { autocomplete: "off" });
-  const check = () => {
-    if (typed.value !== name) throw new Error("The name does not match.");
-  };
-  return { element: field(label, typed), check };
 }
 
 /** @param {Children[][]} pairs terms and their values */
@@ -245,21 +187,4 @@ export function definitions(pairs, kind = "") {
     kind,
     pairs.flatMap(([term, value]) => [h("dt", {}, term), h("dd", {}, value)]),
   );
-}
-
-/**
- * A button that deletes something once the user has typed its name.
- * @param {string} kind
- * @param {string} name
- * @param {string} consequence
- * @param {() => Promise<unknown>} remove
- */
-export function deleteButton(kind, name, consequence, remove) {
-  return button(`Delete ${kind}`, () => {
-    const typed = typedName("Type its name to confirm", name);
-    openForm(`Delete ${name}?`, [h("p", {}, consequence), typed.element], "Delete", async () => {
-      typed.check();
-      await remove();
-    });
-  });
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,7 @@ namespace {
 
 /// With more committed offsets, the lag is measured less often than it is recorded.
 constexpr size_t kPartitionsPerStep = 5000;
+constexpr size_t kMaxGroupTopicBytes = 2048;
 constexpr Duration kEventInterval = std::chrono::seconds(1);
 /// After a new event.
 constexpr Duration kMinSaveInterval = std::chrono::seconds(5);
@@ -165,9 +167,35 @@ Task<Status> Recorder::record_groups() {
             };
             sample = co_await run_on_worker(frontend_.runtime(), summarize,
                                             lags.totals.size() > kMaxGroups);
+            co_await note_topics_of_groups(lags, sample);
         }
         groups_.add(time, sample);
     }
+}
+
+Task<> Recorder::note_topics_of_groups(const broker::GroupLags& lags,
+                                       const TopSeries::Sample& sample) {
+    std::erase_if(group_topics_, [this](const auto& one) { return !groups_.find(one.first); });
+    TimeSlice slice(frontend_.runtime());
+    for (const auto& [group, lag] : sample) {
+        if (slice.is_over()) co_await slice.yield();
+        std::string& known = group_topics_.try_emplace(group, " ").first->second;
+        for (const std::string& topic : lags.topics.at(group)) {
+            if (known.size() > kMaxGroupTopicBytes) break;
+            if (!known.contains(" " + topic + " ")) known += topic + " ";
+        }
+    }
+}
+
+std::optional<std::vector<std::string>> Recorder::topics_of(const std::string& group) const {
+    const auto found = group_topics_.find(group);
+    if (found == group_topics_.end() || found->second.size() > kMaxGroupTopicBytes)
+        return std::nullopt;
+    std::vector<std::string> topics;
+    for (const auto name : std::views::split(found->second, ' ')) {
+        if (!name.empty()) topics.emplace_back(name.begin(), name.end());
+    }
+    return topics;
 }
 
 Task<> Recorder::record_events() {

@@ -7,7 +7,9 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/background.h"
 #include "contracts/lag_report.h"
@@ -53,6 +55,8 @@ public:
     [[nodiscard]] const TopSeries& topics() const { return topics_; }
     /// The lag in records.
     [[nodiscard]] const TopSeries& groups() const { return groups_; }
+    /// The topics that a group's lag has included since this process began. Nothing if they are unknown or too many.
+    [[nodiscard]] std::optional<std::vector<std::string>> topics_of(const std::string& group) const;
     [[nodiscard]] const EventLog& events() const { return events_; }
 
 private:
@@ -62,6 +66,7 @@ private:
     Task<Status> record_node();
     Task<Status> record_traffic();
     Task<Status> record_groups();
+    Task<> note_topics_of_groups(const broker::GroupLags& lags, const TopSeries::Sample& sample);
     Task<> record_events();
     Task<Status> keep_saved();
     /// Returns the size of the file.
@@ -80,6 +85,8 @@ private:
     std::map<std::string, TimeSeries> node_;
     TopSeries topics_{kMaxTopics, Summary::mean, 0};
     TopSeries groups_{kMaxGroups, Summary::peak, kNoValue};
+    /// By group, the names between spaces.
+    std::map<std::string, std::string> group_topics_;
     EventLog events_;
     FaultWatcher faults_;
 };
