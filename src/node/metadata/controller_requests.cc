@@ -26,7 +26,9 @@ constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
 broker::NodeReport ControllerRequests::report() const {
     broker::NodeReport report = node_.quorum.report();
     report.problems = node_.registration.addresses().problems();
-    if (metadata::has_new_address(*node_.quorum.image(), node_.config.id))
+    // Until then the metadata log may not be open.
+    const bool is_registered = node_.registration.membership().epoch().value() >= 0;
+    if (is_registered && metadata::has_new_address(*node_.quorum.image(), node_.config.id))
         report.problems.emplace_back(metadata::kNewAddressProblem);
     return report;
 }
