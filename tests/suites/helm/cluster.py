@@ -14,6 +14,7 @@ import secrets
 import ssl
 import subprocess
 import tempfile
+import time
 import urllib.error
 import urllib.request
 
@@ -22,11 +23,17 @@ from local_cluster import wait_until
 
 SERVER = "https://10.200.0.1:6443"
 NODES = 4
+TIMEOUT_SECONDS = 600
 VOLUMES_PER_NODE = 50
 # The cluster's DNS has no cache for names in these namespaces.
 UNCACHED_NAMESPACES = [f"test-{number}" for number in range(60)]
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 CLONE_NEWNET = 0x40000000
+
+
+def wait_slowly(condition):
+    """A look at the cluster costs the API server's time."""
+    wait_until(lambda: time.sleep(1) or condition(), TIMEOUT_SECONDS)
 
 
 def own_cgroups():
@@ -72,7 +79,7 @@ class Cluster(contextlib.ExitStack):
             run("ip", "link", "add", f"node{number}", "type", "veth", "peer", "eth0", "netns", str(self.pids[number]))
             run("ip", "link", "set", f"node{number}", "master", "bridge", "up")
             run("ip", "route", "add", f"10.201.{number}.0/24", "via", f"10.200.0.1{number}")
-        wait_until(self.is_ready, 600)
+        wait_slowly(self.is_ready)
         self.create_volumes()
 
     def write_credentials(self):

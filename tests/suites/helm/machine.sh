@@ -59,7 +59,7 @@ control_plane() {
         --authorization-mode=RBAC --service-cluster-ip-range=10.96.0.0/16 --service-account-key-file="$key" \
         --service-account-signing-key-file="$key" --service-account-issuer=https://kubernetes.default.svc \
         --kubelet-preferred-address-types=InternalIP --feature-gates=PodTopologyLabelsAdmission=true
-    until kubectl get namespace default >/dev/null 2>&1; do sleep 2; done
+    until kubectl get --raw /readyz >/dev/null 2>&1; do sleep 2; done
     start kube-controller-manager --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 \
         --root-ca-file="$certificate" --service-account-private-key-file="$key"
     start kube-scheduler --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0

@@ -7,9 +7,10 @@ import re
 import shutil
 
 import old_release
+from cluster import TIMEOUT_SECONDS
 from harness import run
 from images import ROOT
-from release import CHART, OLD_VERSION, PODS, REPOSITORY, SECURE, STALL_SECONDS, TIMEOUT_SECONDS, VERSION, Release
+from release import CHART, OLD_VERSION, PODS, REPOSITORY, SECURE, STALL_SECONDS, VERSION, Release
 
 MANUAL = (ROOT / "docs/KUBERNETES.md").read_text()
 

@@ -14,16 +14,14 @@ import urllib.error
 import images
 import old_release
 import traffic
-from cluster import UNCACHED_NAMESPACES, Cluster, is_ready
+from cluster import TIMEOUT_SECONDS, UNCACHED_NAMESPACES, Cluster, is_ready, wait_slowly
 from harness import OTTLA, run
-from local_cluster import wait_until
 
 CHART = str(images.ROOT / "packaging/helm/ottla")
 REPOSITORY = "registry.test/ottla"
 VERSION = run(OTTLA, "version").stdout.decode().split()[1]
 OLD_VERSION = list(old_release.COMMITS)[-1]
 PODS = ["ottla-0", "ottla-1", "ottla-2"]
-TIMEOUT_SECONDS = 600
 # A client that tries a stale address waits at least this long.
 STALL_SECONDS = 10
 SECURE = {
@@ -54,6 +52,7 @@ class Release(unittest.TestCase):
     # Otherwise the cluster's DNS has no cache for the release, and the chart is told so.
     has_dns_cache = False
     numbers = itertools.count()
+    wait = staticmethod(wait_slowly)
 
     def new_namespace(self):
         number = next(self.numbers)
@@ -76,13 +75,6 @@ class Release(unittest.TestCase):
             logs = [f"---- {name}\n" + "\n".join(self.log(name).splitlines()[-25:]) for name in self.pods()]
             print(f"==== {self.id()}", listing[:1500], listing[-3000:], *logs, sep="\n", flush=True)
         self.kubectl("delete", "statefulsets,jobs,services,pods", "--all", "--grace-period=1", "--wait=false")
-
-    def wait(self, condition):
-        def slowly():
-            time.sleep(0.5)
-            return condition()
-
-        wait_until(slowly, TIMEOUT_SECONDS)
 
     def kubectl(self, *words, **options):
         return run("kubectl", "--namespace", self.namespace, *words, **{"timeout": TIMEOUT_SECONDS} | options)

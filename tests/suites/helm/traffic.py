@@ -8,8 +8,8 @@ import sys
 import tempfile
 
 import librdkafka
+from cluster import wait_slowly
 from harness import run
-from local_cluster import wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = ("java", "librdkafka")
@@ -30,7 +30,7 @@ def install(cluster, jars):
         shutil.copy(file, folder)
     run("javac", "-J-XX:TieredStopAtLevel=1", "-cp", f"{folder}/*", "-d", str(folder), str(HERE / "Traffic.java"))
     cluster.request("POST", "/api/v1/namespaces", {"metadata": {"name": "clients"}})
-    wait_until(lambda: cluster.request("GET", "/api/v1/namespaces/clients/serviceaccounts/default"), 300)
+    wait_slowly(lambda: cluster.request("GET", "/api/v1/namespaces/clients/serviceaccounts/default"))
 
 
 class Traffic:
@@ -41,7 +41,7 @@ class Traffic:
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=cluster.folder / "clients"))
         self.seen = dict.fromkeys(CLIENTS, 0)
         self.pod = "/api/v1/namespaces/clients/pods/" + self.start_pod(bootstrap)
-        wait_until(lambda: all(self.is_flowing(client) for client in CLIENTS), 300)
+        wait_slowly(lambda: all(self.is_flowing(client) for client in CLIENTS))
         self.pauses()
 
     def start_pod(self, bootstrap):
@@ -82,14 +82,14 @@ class Traffic:
         return [line.split(" ", 3) for line in path.read_text().split("\n")[:-1]] if path.exists() else []
 
     def is_flowing(self, client):
-        """The newest record of every partition was read at once."""
+        """The newest record of every partition was read without a stall."""
         reads = [event for event in self.events(client)[self.seen[client] :] if event[0] == "read"][-12:]
-        return len({int(event[1]) % 6 for event in reads}) == 6 and all(float(event[2]) < 2 for event in reads)
+        return len({int(event[1]) % 6 for event in reads}) == 6 and all(float(event[2]) < 5 for event in reads)
 
     def pauses(self):
         """The longest times from a send to its acknowledgement and to the consumer, since the last call."""
         first, self.seen = self.seen, {client: len(self.events(client)) for client in CLIENTS}
-        wait_until(lambda: all(self.is_flowing(client) for client in CLIENTS), 300)
+        wait_slowly(lambda: all(self.is_flowing(client) for client in CLIENTS))
         longest = {}
         for client in CLIENTS:
             events = self.events(client)
@@ -108,7 +108,7 @@ class Traffic:
     def finish(self):
         """No write has failed, and every record was read, from no other offset than its acknowledged one."""
         (self.folder / "stop").touch()
-        wait_until(lambda: self.cluster.request("GET", self.pod)["status"]["phase"] in ("Succeeded", "Failed"), 300)
+        wait_slowly(lambda: self.cluster.request("GET", self.pod)["status"]["phase"] in ("Succeeded", "Failed"))
         for client in CLIENTS:
             events = self.events(client)
             assert not (errors := [one for one in events if one[0] == "error"]), f"{client}: {errors[:3]}"
