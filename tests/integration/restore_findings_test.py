@@ -58,20 +58,26 @@ class Behind(RestoreCase):
     def test_the_topics_of_a_broker_without_the_store_are_named(self):
         cluster = self.enterContext(three_nodes(base=self.settings))
         first, _, last = cluster.nodes
-        for topic, broker in (("idle", 2), ("orders", 3)):
+
+        def create_on(broker, topic):
             wanted = {"name": topic, "num_partitions": -1, "replication_factor": -1}
             wanted["assignments"] = [{"partition_index": 0, "broker_ids": [broker]}]
             call(cluster, "CreateTopics", 7, {"topics": [wanted], "timeout_ms": 30_000})
             produce(cluster, topic, numbers(0, 100))
+
+        create_on(2, "idle")
+        create_on(3, "orders")
         wait_for_backup(cluster, "idle", "orders")
         last.overrides.append(f"ottla.remote.storage={self.enterContext(tempfile.TemporaryDirectory())}")
         last.restart("stop")
         produce(cluster, "orders", numbers(100, 200))
+        create_on(3, "new")
         wait_until(lambda: "behind: orders" in (points(first)[-1]["findings"] or ""))
         done = restore(first, "--dry-run")
         self.assertRegex(
             done.stderr.decode(), r"warning: the backup of 1 topic\(s\) is behind.*: orders \(\d\d s, since"
         )
+        self.assertRegex(done.stderr.decode(), r"warning: .* come back empty: new \(\d+ s, since")
         report = report_of(done)
         self.assertGreater(report["idle", 0]["as_of"], report["orders", 0]["as_of"] + 10_000)
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "base/uuid.h"
@@ -154,13 +155,13 @@ void LaterRecords::add(const ReadPoint& later, const StoreIndex& index) {
     if (later.plan)
         std::erase_if(live,
                       [&](const auto& one) { return !later.plan->image.topic(one.first.first); });
-    backups_.add(
-        later.point.name.generation, live, [&index](const remote::PartitionBackup& backup) {
-            bool is_whole = true;
-            backup.for_each_extent(
-                [&](const remote::Extent& extent) { is_whole = is_whole && index.has(extent); });
-            return is_whole;
+    std::set<remote::PartitionId> damaged;
+    for (const auto& entry : live) {
+        entry.second->for_each_extent([&](const remote::Extent& extent) {
+            if (!index.has(extent)) damaged.insert(entry.first);
         });
+    }
+    backups_.add(later.point.name.generation, live, damaged);
     if (!later.plan || later.plan->metadata_key == metadata_key_) return;
     metadata_key_ = later.plan->metadata_key;
     const metadata::MetadataImage& image = later.plan->image;
@@ -279,6 +280,7 @@ remote::PartitionEvidence LaterRecords::evidence_of(const RestorePlan& plan,
             head.written != kNoTimestamp ? head.written : began_at(*partition.stored);
         evidence.as_of = partition.stored->written;
     }
+    if (!partition.stored && !head.tail) evidence.as_of = partition.unsaved_since;
     evidence.is_unfinished = head.tail && evidence.as_of == kNoTimestamp;
     if (evidence.is_unfinished) evidence.as_of = began_at(head);
     if (plan.is_confirmed(partition) || evidence.is_unfinished) {

@@ -133,9 +133,9 @@ Task<Status> take_newest_rights(RestoreContext& context,
         context.warn("the older metadata lacks " +
                      printable(remote::readable_change(change, password), kMaxRightsLine));
     if (!last) co_return Status();
-    co_return co_await warn_of_untaken_rights(
-        context, points, plan, std::move(password),
-        keeps_own ? "--point-rights was given" : "the metadata after a held point may be stale");
+    const std::string_view why =
+        keeps_own ? "--point-rights was given" : "the metadata after a held point may be stale";
+    co_return co_await warn_of_untaken_rights(context, points, plan, std::move(password), why);
 }
 
 }  // namespace ottla::app::restore

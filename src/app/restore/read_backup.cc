@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -98,18 +99,6 @@ Status keep_continuous_backup(RestorePlan& plan) {
                           {{std::string(metadata::kBackupDefaultContinuous), "all"}});
 }
 
-/// A point has even the empty partitions, so one that it lacks may have had records.
-void note_unsaved_partitions(RestorePlan& plan) {
-    if (!plan.point_key.starts_with(remote::kPointsFolder)) return;
-    const Settings settings = old_settings(plan);
-    for (RestoredPartition& partition : plan.partitions) {
-        const std::string& topic = partition.name.topic;
-        if (partition.stored || partition.is_added || partition.end() > Offset{0}) continue;
-        if (remote::coverage_of(plan.image, settings, topic).is_copied())
-            partition.add_damage("its leader had not backed it up");
-    }
-}
-
 class BackupReader {
 public:
     BackupReader(RestoreContext& context, PointChoice choice)
@@ -133,7 +122,7 @@ public:
             choice_.has_point_rights));
         CO_TRY_STATUS(keep_retention(plan));
         CO_TRY_STATUS(keep_continuous_backup(plan));
-        note_unsaved_partitions(plan);
+        CO_TRY_STATUS(co_await note_unsaved_partitions(plan));
         plan.findings = later_.judge(plan, attaches(), settings);
         warn_of_later_partitions(plan);
         CO_TRY_STATUS(co_await read_share_states(plan));
@@ -275,6 +264,45 @@ private:
                 plan.retention.emplace(setting::kOttlaRemoteRetentionPaused.name, "true");
             }
         }
+    }
+
+    /// A point has even the empty partitions, so one that it lacks may have had records.
+    Task<Status> note_unsaved_partitions(RestorePlan& plan) {
+        if (!plan.point_key.starts_with(remote::kPointsFolder)) co_return Status();
+        const Settings settings = old_settings(plan);
+        std::map<size_t, metadata::MetadataImage> images;
+        for (RestoredPartition& partition : plan.partitions) {
+            if (partition.stored || partition.is_added || partition.end() > Offset{0} ||
+                !remote::coverage_of(plan.image, settings, partition.name.topic).is_copied())
+                continue;
+            partition.add_damage("its leader had not backed it up");
+            CO_TRY(partition.unsaved_since, co_await first_point_with(plan, partition, images));
+        }
+        co_return Status();
+    }
+
+    /// `images`: the metadata that earlier searches have read, by the index of its point.
+    Task<Result<WallTime>> first_point_with(const RestorePlan& plan,
+                                            const RestoredPartition& partition,
+                                            std::map<size_t, metadata::MetadataImage>& images) {
+        const std::vector<ListedPoint>& all = points_.points();
+        size_t first = 0;
+        auto last = static_cast<size_t>(std::ranges::find(all, plan.point_key, &ListedPoint::key) -
+                                        all.begin());
+        while (first < last) {
+            const size_t middle = (first + last) / 2;
+            if (!images.contains(middle)) {
+                CO_TRY(const ReadPoint point, co_await points_.read_outline(all[middle]));
+                images[middle] = point.plan ? point.plan->image : metadata::MetadataImage();
+            }
+            const metadata::TopicPtr topic = images[middle].topic(partition.name.topic_id);
+            if (topic && topic->partition(partition.name.index) != nullptr) {
+                last = middle;
+            } else {
+                first = middle + 1;
+            }
+        }
+        co_return all[last].name.time;
     }
 
     void warn_of_later_partitions(const RestorePlan& plan) {

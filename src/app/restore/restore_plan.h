@@ -35,6 +35,8 @@ struct RestoredPartition {
     std::string damage;
     /// Its only backup is a head of version 0.3 that was written after the time of `--at`.
     bool is_later_than_requested = false;
+    /// Its leader has never backed it up, and it has existed at least since this time.
+    WallTime unsaved_since = kNoTimestamp;
 
     // Of the records after the point (later_records.h).
     /// The point does not have the partition.

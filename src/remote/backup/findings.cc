@@ -194,11 +194,6 @@ int64_t max_normal_lag_ms(const Settings& settings) {
            kMaxPointPauseMs;
 }
 
-WallTime complete_at(const PartitionBackup& backup) {
-    if (backup.tail) return backup.tail->complete_at;
-    return backup.kind == PartitionBackup::Kind::batches ? backup.written : kNoTimestamp;
-}
-
 void judge_partition(const PartitionEvidence& partition,
                      int64_t max_lag_ms,
                      std::vector<BackupFinding>& findings) {
@@ -211,7 +206,11 @@ void judge_partition(const PartitionEvidence& partition,
         (partition.source == EvidenceSource::copy && coverage.is_copied())) {
         judge_age(partition, max_lag_ms, findings);
     } else if (!is_state || partition.expected != kNoTimestamp) {
-        add_finding(FindingKind::left_out, partition, findings).reason = left_out_reason(partition);
+        BackupFinding& finding = add_finding(FindingKind::left_out, partition, findings);
+        finding.reason = left_out_reason(partition);
+        if (partition.source != EvidenceSource::none || partition.expected == kNoTimestamp) return;
+        finding.since = partition.as_of;
+        finding.age_ms = age_at(partition.expected, partition.as_of);
     }
 }
 

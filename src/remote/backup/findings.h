@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "remote/backup/coverage.h"
-#include "remote/backup/restore_point.h"
 
 namespace ottla::remote {
 
@@ -28,9 +27,6 @@ int64_t backup_interval_ms(const Settings& settings);
 int64_t confirmation_interval_ms(const Settings& settings);
 /// A backup that is older than this is behind.
 int64_t max_normal_lag_ms(const Settings& settings);
-
-/// When the backup last had all of its log. kNoTimestamp if it never had, or has only remote segments.
-WallTime complete_at(const PartitionBackup& backup);
 
 struct BackupFinding {
     enum class Kind : uint8_t {

@@ -29,7 +29,7 @@ bool is_covered(const PartitionBackup& middle,
 
 void LaterBackups::add(uint32_t generation,
                        const PartitionBackups& backups,
-                       const std::function<bool(const PartitionBackup&)>& is_whole) {
+                       const std::set<PartitionId>& damaged) {
     for (const auto& [id, backup] : backups) {
         if (backup->records_end() == Offset{0}) continue;
         std::vector<History>& histories = histories_[id];
@@ -40,7 +40,7 @@ void LaterBackups::add(uint32_t generation,
         if (!links.empty() && links.back().backup->version() == backup->version()) continue;
         if (links.size() > 1 && is_covered(*links.back().backup, links[links.size() - 2], *backup))
             links.pop_back();
-        links.push_back({backup, is_whole(*backup)});
+        links.push_back({backup, !damaged.contains(id)});
     }
 }
 

@@ -4,15 +4,15 @@
 //
 // Invariant: of each history it keeps the first backup, the last, and those between them whose records
 // retention has taken from the later ones. So its size does not grow with the number of points.
-// pure
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "remote/backup/findings.h"
+#include "remote/backup/restore_point.h"
 
 namespace ottla::remote {
 
@@ -31,10 +31,10 @@ public:
         bool is_last = true;
     };
 
-    /// The newest point first.
+    /// The newest point first. `damaged`: the store lacks an object that their backups name.
     void add(uint32_t generation,
              const PartitionBackups& backups,
-             const std::function<bool(const PartitionBackup&)>& is_whole);
+             const std::set<PartitionId>& damaged);
     /// `own`: the backup in a point of this generation that is older than all added ones, or null.
     [[nodiscard]] Continuation after(const PartitionId& id,
                                      uint32_t generation,

@@ -11,11 +11,12 @@
 #include <variant>
 
 #include "base/base64.h"
+#include "base/endian.h"
 #include "base/uuid.h"
 #include "metadata/image.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
-#include "remote/backup/heads.h"
+#include "security/crypto.h"
 #include "security/sealed_box.h"
 
 namespace ottla::remote {
@@ -111,8 +112,9 @@ std::string describe_secret_changes(const Buffer& before,
     const std::vector<std::string> changes = changes_between(before, after);
     if (changes.empty()) return {};
     const std::string plain = fmt::format("{}", fmt::join(changes, "; ")).substr(0, kMaxPlainBytes);
-    const Uuid salt = make_uuid(content_hash(Buffer::copy_of(unique)),
-                                content_hash(Buffer::copy_of(fmt::format("{} 2", unique))));
+    const std::string sum = security::digest(security::Hash::sha256, unique);
+    const Uuid salt = make_uuid(load_be<uint64_t>(as_bytes(sum).data()),
+                                load_be<uint64_t>(as_bytes(sum).data() + 8));
     return fmt::format("{}: {}", kSecretChanges, to_base64(security::seal(password, salt, plain)));
 }
 

@@ -216,6 +216,11 @@ uint64_t PartitionBackup::content_bytes() const {
     return bytes;
 }
 
+WallTime complete_at(const PartitionBackup& backup) {
+    if (backup.tail) return backup.tail->complete_at;
+    return backup.kind == PartitionBackup::Kind::batches ? backup.written : kNoTimestamp;
+}
+
 PartitionBackupPtr RestorePoint::find(const PartitionId& id) const {
     const auto found = partitions.find(id);
     return found == partitions.end() ? nullptr : found->second;

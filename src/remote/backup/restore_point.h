@@ -101,6 +101,9 @@ struct PartitionBackup {
     [[nodiscard]] auto version() const { return std::tuple(writer, leader_epoch, revision); }
 };
 
+/// When the backup last had all of its log. kNoTimestamp if it never had, or has only remote segments.
+WallTime complete_at(const PartitionBackup& backup);
+
 using PartitionId = std::pair<Uuid, PartitionIndex>;
 using PartitionBackupPtr = std::shared_ptr<const PartitionBackup>;
 using PartitionBackups = std::map<PartitionId, PartitionBackupPtr>;

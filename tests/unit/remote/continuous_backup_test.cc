@@ -179,8 +179,7 @@ PartitionBackupPtr plain_backup(int64_t start, int64_t end, int32_t epoch, int64
 TEST(LaterBackups, KeepsOnlyWhatCoversTheRecordsThatRetentionHasDeleted) {
     LaterBackups later;
     for (int64_t end = 1000; end > 100; end -= 10)
-        later.add(0, {{{}, plain_backup(std::max<int64_t>(end - 300, 0), end, 0)}},
-                  [](const auto&) { return true; });
+        later.add(0, {{{}, plain_backup(std::max<int64_t>(end - 300, 0), end, 0)}}, {});
     const auto found = later.after({}, 0, plain_backup(0, 100, 0).get());
     EXPECT_LE(found.links.size(), 5U);
     Offset end{100};
@@ -196,7 +195,7 @@ TEST(LaterBackups, AnotherHistoryCountsOnceItHasRecordsOfItsOwn) {
                                const std::vector<PartitionBackupPtr>& newest_first) {
         LaterBackups later;
         for (const PartitionBackupPtr& backup : newest_first)
-            later.add(generation, {{{}, backup}}, [](const auto&) { return true; });
+            later.add(generation, {{{}, backup}}, {});
         const LaterEnds ends = later.after({}, 0, plain_backup(0, 100, 0).get()).ends;
         return std::pair(ends.end.value(), ends.other_end.value());
     };
