@@ -25,7 +25,7 @@ from messages import Connection
 from playwright.sync_api import expect
 from restart_pages import Restarts  # noqa: F401
 from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
-from view_pages import ChartsAfterAStart, NothingLeftOut, OldData, Reach  # noqa: F401
+from view_pages import ChartsAfterAStart, DeadSource, NothingLeftOut, OldData, Reach, RevokedRights  # noqa: F401
 from wire import record, seal
 
 

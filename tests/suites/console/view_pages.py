@@ -5,7 +5,7 @@ import json
 import re
 
 from browser import SCREENSHOTS, setUpModule  # noqa: F401
-from console_client import AUTHORIZER
+from console_client import Node, SecuredCluster
 from harness import cli, free_port
 from local_cluster import is_ready, wait_until
 from messages import Connection
@@ -215,8 +215,6 @@ class NothingLeftOut(Views):
 
 
 class OldData(Views):
-    settings = (AUTHORIZER, "allow.everyone.if.no.acl.found=true")
-
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -230,12 +228,13 @@ class OldData(Views):
                  (["groups", "billing"], "orders", "refuse"), (["brokers", "2"], "Online", "hang"),
                  (["topics", "orders", "partitions"], "Broker 3", "lose"), (["clients"], "no quotas", "fail")]
         for route, text, kind in pages:
-            with self.subTest(route=route, kind=kind):
+            with self.subTest(route=route, kind=kind), contextlib.ExitStack() as faults:
                 self.go(*route)
                 shown = page.locator(".card").get_by_text(text).first
                 expect(shown).to_be_visible()
                 fault = self.fault(r"\w+", kind, times=None)
-                self.see(OLD, "too many console calls" if kind == "refuse" else "Node 1, which serves this console")
+                faults.callback(fault.end)
+                self.see(OLD, "Too many console calls" if kind == "refuse" else "Node 1, which serves this console")
                 wait_until(lambda shown=shown: self.is_gray(shown))
                 fault.end()
                 expect(page.get_by_text(OLD)).to_have_count(0)
@@ -254,14 +253,6 @@ class OldData(Views):
         self.see("The cluster is healthy")
         expect(page.get_by_text(OLD)).to_have_count(0)
 
-    def test_an_idle_tail_stops_being_live_with_its_acl(self):
-        self.open_tail("payments")
-        cli(self.node, "acl", "allow", "ANONYMOUS", "describe", "topic:payments")
-        self.see(OLD, "not live")
-        self.screenshot("tail-revoked")
-        cli(self.node, "acl", "allow", "ANONYMOUS", "all", "topic:payments")
-        self.see("· live")
-
     def test_with_a_broker_down_health_promises_only_what_is_possible(self):
         page = self.open(self.node, "users")
         self.go("brokers", "3")
@@ -274,6 +265,44 @@ class OldData(Views):
                  "18 under-replicated")
         self.assertNotRegex(page.locator("main").inner_text(), "broker drain|are replaced in")
         page.screenshot(path=SCREENSHOTS / "one-of-three-down.png", full_page=True)
+
+
+class RevokedRights(Views):
+    @classmethod
+    def new_cluster(cls):
+        return SecuredCluster(3)
+
+    def test_an_idle_tail_stops_being_live_with_its_acl(self):
+        cli(self.node, "produce", "payments", stdin=b"paid\n")
+        cli(self.node, "user", "set", "alice", stdin=b"wonderland\n")
+        for operation in ("describe", "read"):
+            cli(self.node, "acl", "allow", "alice", operation, "topic:payments")
+        self.open(self.node, "topics")
+        self.see("Log in")
+        self.fill({"User": "alice", "Password": "wonderland"}, "Log in", "payments")
+        self.go("topics", "payments")
+        self.press("Live tail")
+        self.see("1 record · live")
+        cli(self.node, "acl", "deny", "alice", "read", "topic:payments")
+        self.see(OLD, "not live")
+        self.assertTrue(self.is_gray(self.page.locator("button.record")))
+        self.screenshot("tail-revoked")
+
+
+class DeadSource(Views):
+    def test_a_mirror_whose_source_is_dead_is_stalled(self):
+        source = self.enterContext(Node())
+        cli(source, "produce", "remote", stdin=b"x\n")
+        cli(self.node, "mirror", "create", "east", "--source", source.address)
+        self.open(self.node, "mirrors")
+        expect(self.row("east").locator("[data-label=Lag]")).to_have_text("0")
+        expect(self.row("east").locator(".badge.good")).to_have_text("Mirroring")
+        source.kill()
+        expect(self.row("east").locator(".badge.bad")).to_have_text("Stalled")
+        expect(self.row("east").locator("[data-label=Lag]")).to_have_text("–")
+        self.go("mirrors", "east")
+        expect(self.row("remote").locator(".badge.bad")).to_have_text("Stalled")
+        self.screenshots("mirror-stalled")
 
 
 class ChartsAfterAStart(Views):

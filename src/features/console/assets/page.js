@@ -76,9 +76,11 @@ export class Page {
         const runs = isFirst || !document.hidden;
         if (runs) await this.#run(refresh, load);
         if (isDue) continue;
+        const { error } = refresh.outcome;
+        const mayPass = error instanceof ApiError && !error.isDenied;
         await new Promise((resolve) => {
           wake = () => resolve(undefined);
-          setTimeout(wake, runs ? Math.min(interval, refresh.outcome.error ? REFRESH_MS : interval) : 1000);
+          setTimeout(wake, runs ? Math.min(interval, mayPass ? REFRESH_MS : interval) : 1000);
         });
       }
     };
