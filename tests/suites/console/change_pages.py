@@ -47,10 +47,14 @@ class Changes(ThreeNodes):
         self.page.get_by_role("button", name=button, exact=True).first.click()
 
     def preview(self, route, button, fields, *texts):
-        """Without `fields`, the dialog begins with its preview."""
-        self.begin(route, button)
-        if fields is not None:
-            self.fill(fields, "Preview")
+        """Without `fields`, the dialog begins with its preview. On a busy machine, counting can take over its 3 s."""
+        for _ in range(5):
+            self.begin(route, button)
+            if fields is not None:
+                self.fill(fields, "Preview")
+            self.page.locator("dialog :is(.notice, dl, p.strong)").first.wait_for(state="attached")
+            if "at most" in str(texts).lower() or "at most" not in self.page.locator("dialog").inner_text().lower():
+                break
         self.see(*texts, within="dialog")
 
     def ends(self, outcome, *texts):
@@ -400,7 +404,7 @@ class Rights(Changes):
         page = self.open(self.node)
         self.log_in("team:alice")
         changes = page.locator("main").get_by_role(
-            "button", name=re.compile("^(New|Edit|Delete|Add|Produce|Reset|Change|Undelete|Quota)"))
+            "button", name=re.compile(r"^(New|Edit|Delete|Add|Produce|Reset|Change|Undelete|Quota)\b"))
         for route, text, offered in ((["topics", "t", "settings"], "retention.ms", ["Produce record"]),
                                      (["topics"], "1 topic", []), (["groups", "g"], "Empty", []),
                                      (["users"], "bob", []), (["acls"], "User:bob", [])):
