@@ -8,6 +8,7 @@
 #include "base/settings/share_delivery.h"
 #include "config/descriptors.h"
 #include "config/http_listeners.h"
+#include "config/store_connections.h"
 #include "storage/journal/journal_sizes.h"
 
 namespace ottla::broker {
@@ -63,6 +64,7 @@ std::vector<MemoryPart> memory_parts(const MemoryPlan& plan,
         {"groups", plan.coordinator_state_bytes},
         {"transactional ids", plan.coordinator_state_bytes}};
     for (MemoryPart& part : parts) part.bytes *= shards;
+    if (is_tiered) parts.push_back({"backup", backup_upload_bytes(plan.remote_bytes, shards)});
     if (has_registry || has_rest) parts.push_back({"schemas", plan.schema_bytes});
     std::erase_if(parts, [](const MemoryPart& part) { return part.bytes == 0; });
     return parts;

@@ -235,6 +235,28 @@ class ContinuousBackup(unittest.TestCase):
         cli(node, "config", "alter", "brokers", "--unset", "ottla.backup.continuous")
         wait_for_backup(node, "kept")
 
+    def test_compacted_topics_that_are_turned_off_leave_the_backup(self):
+        node = self.broker("ottla.backup.retention.ms=0")
+        create(node, "table", TOPICS["compacted"])
+        produce(node, "table", ["user:<erased>"], *KEYED)
+        wait_for_backup(node, "table")
+        cli(node, "config", "alter", "brokers", "--set", "ottla.backup.compacted.enable=false")
+        wait_until(lambda: not self.has_in_store("<erased>"))
+        self.assertIn("ottla.backup.compacted.enable=false, it leaves out 1 topic(s): table", doctor(node))
+        self.assertEqual(self.restored_end(node, "table"), 0)
+        cli(node, "config", "alter", "brokers", "--unset", "ottla.backup.compacted.enable")
+        wait_until(lambda: self.restored_end(node, "table") == 1)
+
+    def test_a_deleted_topic_leaves_the_store_of_an_idle_broker_while_it_is_in_the_trash(self):
+        node = self.broker("ottla.backup.retention.ms=1000")
+        create(node, "t", [])
+        produce(node, "t", ["<deleted>"])
+        wait_for_backup(node, "t")
+        cli(node, "topic", "delete", "t")
+        wait_until(lambda: not self.has_in_store("<deleted>"))
+        cli(node, "topic", "undelete", "t")
+        wait_until(lambda: self.restored_end(node, "t") == 1)
+
     def test_deleted_records_leave_the_store_although_their_packs_stay(self):
         node = self.broker("ottla.backup.retention.ms=0", "log.cleaner.backoff.ms=100", "ottla.backup.continuous=off")
         create(node, "table", ["cleanup.policy=compact", "max.compaction.lag.ms=1000"])

@@ -62,6 +62,7 @@ Task<Status> release_points(remote::BackupStore& store, WallTime time) {
         co_return fail(ErrorCode::not_found,
                        fmt::format("no restore point up to {} is held", format_date_time(time)));
     CO_TRY_STATUS(co_await store.remove(keys));
+    (void)co_await store.wake_brokers();  // Otherwise idle brokers notice it minutes later.
     notice(
         fmt::format("released {} restore point(s), which now expire like any other", keys.size()));
     co_return Status();

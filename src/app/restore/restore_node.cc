@@ -38,12 +38,28 @@ public:
 
     Task<Result<std::optional<RestorePlan>>> run() {
         Task<Status> work = options_.is_dry_run ? verify() : write();
-        CO_TRY_STATUS(co_await std::move(work));
+        const Status done = co_await std::move(work);
+        if (!done) CO_TRY_STATUS(co_await check_point_exists(done.error()));
+        CO_TRY_STATUS(done);
         if (plan_.id.is_zero()) co_return std::nullopt;
         co_return std::move(plan_);
     }
 
 private:
+    /// In a store that is in use, a missing object need not be damage.
+    Task<Status> check_point_exists(Error error) {
+        if (error.code != ErrorCode::policy_violation || plan_.point_key.empty() ||
+            (!options_.is_dry_run && !options_.point.is_rehearsal))
+            co_return Status();
+        const Result<Buffer> byte = co_await context_.store().read(plan_.point_key, {0, 1});
+        if (byte || byte.error().code != ErrorCode::not_found) co_return Status();
+        co_return fail(ErrorCode::not_found,
+                       fmt::format("the restore point of {} has expired during the download. Take "
+                                   "a later point, or set ottla.remote.retention.paused=true in "
+                                   "the live cluster until the download is done",
+                                   format_date_time(plan_.point.time)));
+    }
+
     Task<Status> verify() {
         CO_TRY_STATUS(co_await make_plan(""));
         LogRestorer logs(context_, plan_);

@@ -69,7 +69,7 @@ Task<Result<std::optional<std::string>>> find_running_broker(RestoreContext& con
     for (const std::string& key : known) {
         folders.insert(key.substr(0, key.rfind('/') + 1));
         if (const auto mark = process_mark_of(key))
-            timeout = std::max<Duration>(timeout, std::chrono::milliseconds(2 * mark->interval_ms));
+            timeout = std::max<Duration>(timeout, std::chrono::milliseconds(2 * mark->round_ms()));
     }
     if (folders.empty()) co_return std::nullopt;
     std::vector<std::string> keys;
@@ -77,6 +77,7 @@ Task<Result<std::optional<std::string>>> find_running_broker(RestoreContext& con
     for (const std::string& folder : folders) keys.push_back(folder + call.name());
     auto write = [&](size_t i) { return store.write(keys[i], Buffer()); };
     CO_TRY_STATUS(co_await fan_out(runtime, keys.size(), kParallelCalls, write));
+    CO_TRY_STATUS(co_await store.wake_brokers());
     // The brokers' requests may be as slow as these.
     timeout += 4 * (runtime.now() - began);
     context.inform(fmt::format("waiting {} s for a response from the cluster that owns the store",

@@ -159,6 +159,7 @@ Task<Result<uint32_t>> StoreTakeover::take_ownership() {
     CO_TRY_STATUS(co_await remove_undone_reports(store_, next));
     CO_TRY_STATUS(
         co_await store_.write(remote::owner_key(next), Buffer::copy_of(plan_.cluster_id + '\n')));
+    (void)co_await store_.wake_brokers();  // They also check the owner before they write.
     co_return next.generation;
 }
 
@@ -341,6 +342,7 @@ Task<Result<bool>> reclaim_store(Ports ports,
     CO_TRY_STATUS(co_await store.write(
         remote::restore_mark_key(next, RestoreMark::reclaimed, minute), Buffer()));
     CO_TRY_STATUS(co_await store.write(remote::owner_key(next), cluster_id));
+    (void)co_await store.wake_brokers();
     co_return true;
 }
 

@@ -2,9 +2,10 @@
 // The backup feature: keeps in the remote store what `ottla restore` needs besides the segments (docs/adr/0202).
 // It derives everything from the cluster's state, may lag, and is never read by a request.
 //
-//   led_partitions, *_copier           each broker stores the partitions that it leads, and reports them
+//   copy_rounds, *_copier, uploader    each broker stores the partitions that it leads, and reports them
 //   point_writer, collector            one broker merges the reports into restore points, and expires those
 //   ownership, clone_guard             whether this process may write to the store, and delete there
+//   wake_signal                        whether the brokers have to list the store often
 #pragma once
 
 #include <memory>

@@ -29,16 +29,24 @@ CloneGuard::CloneGuard(const broker::Services& services, remote::BackupStore& st
       store_(store),
       roll_(store.runtime().random(), place_of(services.node)) {}
 
-Task<> CloneGuard::run_round(uint32_t generation, std::chrono::milliseconds interval) {
+Task<> CloneGuard::run_round(uint32_t generation,
+                             std::chrono::milliseconds interval,
+                             bool is_woken) {
+    const Instant now = store_.runtime().now();
+    if (!is_woken && now < next_listing_) co_return;
     const std::string folder =
         fmt::format("{}{}-{}/", remote::kProcessesFolder, generation, services_.node.id.value());
     // A broker that is cut off from its cluster must not hold up its replacement.
     const broker::NodeReport node = co_await services_.controller.report();
+    next_listing_ = now;
     if (node.active_controller == kNoBroker) {
         (void)co_await respond_to_calls(folder);  // The next round tries again.
-    } else {
-        last_round_ = co_await call_roll(folder, interval);
+        co_return;
     }
+    last_round_ = co_await call_roll(folder, interval);
+    // The last of those rounds begins at most one round after this time.
+    if (last_round_ && may_delete())
+        next_listing_ = now + (interval * (remote::ProcessMark::kRoundsPerListing - 1));
 }
 
 Task<Result<std::vector<remote::ProcessMark>>> CloneGuard::read_marks(std::string folder) {
@@ -63,10 +71,20 @@ Task<Status> CloneGuard::respond_to_calls(std::string folder) {
 }
 
 Task<Status> CloneGuard::call_roll(std::string folder, std::chrono::milliseconds interval) {
+    // A round of another process's silence counts only if that process was woken before it.
+    if (owes_wake_up_) {
+        CO_TRY_STATUS(co_await store_.wake_brokers());
+        owes_wake_up_ = false;
+        co_return Status();
+    }
     CO_TRY(const std::vector<remote::ProcessMark> marks, co_await read_marks(folder));
     const auto actions = roll_.on_listing(marks, static_cast<uint64_t>(interval.count()));
-    if (actions.write)
+    if (actions.write) {
+        owes_wake_up_ = true;
         CO_TRY_STATUS(co_await store_.write(folder + actions.write->name(), Buffer()));
+        CO_TRY_STATUS(co_await store_.wake_brokers());
+        owes_wake_up_ = false;
+    }
     std::vector<std::string> keys;
     keys.reserve(actions.remove.size());
     for (const remote::ProcessMark& mark : actions.remove) keys.push_back(folder + mark.name());

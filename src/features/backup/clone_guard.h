@@ -19,8 +19,8 @@ class CloneGuard {
 public:
     CloneGuard(const broker::Services& services, remote::BackupStore& store);
 
-    /// The next one must be at least `interval` later.
-    Task<> run_round(uint32_t generation, std::chrono::milliseconds interval);
+    /// The next one must be at least `interval` later. `is_woken`: a process or a restore may have left a mark.
+    Task<> run_round(uint32_t generation, std::chrono::milliseconds interval, bool is_woken);
     /// would_block: that is not known yet.
     [[nodiscard]] Status may_write() const;
     [[nodiscard]] bool may_delete() const;
@@ -38,6 +38,9 @@ private:
     remote::BackupStore& store_;
     remote::RollCall roll_;
     Status last_round_;
+    bool owes_wake_up_ = false;
+    /// Of a process that is alone, and is not woken.
+    Instant next_listing_;
 };
 
 }  // namespace ottla::backup

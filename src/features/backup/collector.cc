@@ -2,10 +2,10 @@
 #include "features/backup/collector.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <ranges>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "base/settings/object_store.h"
@@ -21,12 +21,12 @@ namespace ottla::backup {
 
 namespace {
 
-constexpr size_t kPointReadsPerPass = 16;
+constexpr size_t kMaxRememberedPoints = 32;
+/// The next restore point waits for their removal.
+constexpr size_t kExpiriesPerPass = 250;
 constexpr size_t kErasuresPerPass = 128;
-constexpr size_t kListReadsPerPass = 1024;
+constexpr size_t kParallelListReads = 16;
 constexpr int64_t kListedPacksPerInterval = 32'000;
-/// A pass starts reads of points for this long, and likewise reads of lists. The next pass continues them.
-constexpr Duration kReadTimePerPass = std::chrono::seconds(2);
 
 using ListState = remote::PartLists::State;
 
@@ -58,39 +58,149 @@ bool Collector::Reported::names(std::string_view key) const {
     return (first != extents.end() && first->first == key) || unfinished_packs.contains(key);
 }
 
-Task<> Collector::add(const remote::RestorePoint& point) {
-    auto add_point = [&] {
-        history_.add(point);
-        return true;
-    };
-    (void)co_await run_on_worker(store_.runtime(), add_point);
-}
-
-std::optional<std::map<remote::PartitionId, Offset>> Collector::log_starts(
-    const remote::PointList& list) const {
-    const auto is_known = [this](const auto& point) { return history_.knows(point.first); };
-    if (!std::ranges::all_of(list.points, is_known)) return std::nullopt;
-    return history_.log_starts();
+void Collector::note_written(remote::RestorePointPtr point, Buffer records) {
+    const remote::BackupName name = point->name;
+    if (written_.size() < kMaxRememberedPoints)
+        written_.try_emplace(name, std::move(point), std::move(records));
 }
 
 bool Collector::is_purged(const std::string& key) const {
     return !purged_.empty() && purged_.contains(remote::topic_of_key(key).value_or(Uuid()));
 }
 
-Task<Result<bool>> Collector::plan(remote::PointList& list,
-                                   const remote::RestorePoint& newest,
-                                   const Reports& reports,
-                                   SegmentAudit audit,
-                                   WallTime now,
-                                   Duration interval) {
-    auto note_audit = [&] {
-        history_.set_missing_segments(audit.missing);
+int64_t Collector::retention_ms() const {
+    const Settings& settings = services_.metadata.settings();
+    return settings.flag(setting::kOttlaRemoteRetentionPaused)
+               ? INT64_MAX
+               : settings.number(setting::kOttlaBackupRetentionMs);
+}
+
+Task<Result<std::vector<remote::BackupName>>> Collector::find_expired(CollectionPass pass) {
+    auto begin = [&] {
+        pass_ = std::move(pass);
+        reported_ = Reported(pass_.reports, *pass_.newest);
+        history_.set_missing_segments(pass_.audit.missing);
         return true;
     };
-    (void)co_await run_on_worker(store_.runtime(), note_audit);
-    CO_TRY(const bool knows_all, co_await read_points(list));
-    if (!knows_all) co_return false;
-    auto note_purges = [&, image = services_.metadata.image_pointer()] {
+    (void)co_await run_on_worker(store_.runtime(), begin);
+    CO_TRY_STATUS(co_await read_points(pass_.list));
+    written_.erase(written_.begin(), written_.upper_bound(pass_.newest->name));
+    co_await note_purges();
+    CO_TRY_STATUS(co_await read_lists());
+    CO_TRY(packs_, co_await store_.list(remote::kPacksFolder));
+    pause_ = pass_.interval * (1 + (std::ssize(packs_) / kListedPacksPerInterval));
+    auto decide = [this, retention = retention_ms()] {
+        std::ranges::sort(packs_, {}, &ObjectInfo::key);
+        find_missing();
+        return history_.expired(pass_.list, missing_, retention,
+                                std::min(pass_.audit.started_at, pass_.now));
+    };
+    std::vector<remote::BackupName> expired = co_await run_on_worker(store_.runtime(), decide);
+    if (expired.size() > kExpiriesPerPass) {
+        expired.resize(kExpiriesPerPass);
+        pause_ = {};
+    }
+    for (const remote::BackupName& name : expired) {
+        CHECK(!pass_.list.held.contains(name) && name < pass_.list.points.rbegin()->first,
+              "neither a held point nor the newest one expires");
+    }
+    co_return expired;
+}
+
+Task<Result<CollectorFindings>> Collector::plan(std::vector<remote::BackupName> removed,
+                                                const remote::PointList& latest) {
+    constexpr int kMaxCatchUps = 3;
+    for (const remote::BackupName& name : removed) pass_.list.points.erase(name);
+    pass_.list.held.insert(latest.held.begin(), latest.held.end());
+    advance_horizon();
+    auto decide =
+        [this, retention = services_.metadata.settings().number(setting::kOttlaBackupRetentionMs)] {
+            const auto is_known = [this](const auto& point) { return history_.knows(point.first); };
+            CHECK(std::ranges::all_of(pass_.list.points, is_known),
+                  "no pack is deleted before every point was read");
+            history_.keep_only(pass_.list);
+            planned_removals_ = take_unused(retention);
+            planned_erasures_ = find_erasures();
+            packs_ = std::vector<ObjectInfo>();
+            return true;
+        };
+    (void)co_await run_on_worker(store_.runtime(), decide);
+    if (planned_erasures_.size() == kErasuresPerPass) pause_ = {};
+    if (may_have_heads_) CO_TRY_STATUS(co_await plan_head_removals());
+    // The log starts are of use only to the point that follows the last one here.
+    auto& points = pass_.list.points;
+    for (int i = 0; i < kMaxCatchUps; ++i) {
+        const auto later = latest.points.upper_bound(points.rbegin()->first);
+        if (later == latest.points.end()) break;
+        points.insert(later, latest.points.end());
+        CO_TRY_STATUS(co_await read_points(pass_.list));
+    }
+    auto find = [&] {
+        return CollectorFindings{std::move(missing_), history_.log_starts(),
+                                 points.rbegin()->first};
+    };
+    co_return co_await run_on_worker(store_.runtime(), find);
+}
+
+Task<Result<Duration>> Collector::delete_planned(DeletionGuard& guard) {
+    std::vector<std::string> unused = std::exchange(planned_removals_, {});
+    const std::vector<Erasure> due = std::exchange(planned_erasures_, {});
+    if (!unused.empty()) CO_TRY_STATUS(co_await guard.admit_deletion());
+    CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
+    Status first_damage;
+    auto erase = [&](size_t i) { return erase_in(due[i], guard, first_damage); };
+    CO_TRY_STATUS(co_await fan_out(store_.runtime(), due.size(), 2, erase));
+    CO_TRY_STATUS(first_damage);
+    co_return pause_;
+}
+
+Task<Status> Collector::read_points(remote::PointList list) {
+    for (auto at = list.points.begin(); at != list.points.end();) {
+        bool is_added = true;
+        if (!history_.knows(at->first)) {
+            CO_TRY(is_added, co_await read_point(at->first, at->second));
+        }
+        at = is_added ? std::next(at) : list.points.begin();
+    }
+    co_return Status();
+}
+
+Task<Result<bool>> Collector::read_point(remote::BackupName name, uint64_t size) {
+    remote::RestorePointPtr point;
+    Buffer records;
+    if (const auto own = written_.extract(name)) std::tie(point, records) = own.mapped();
+    if (!point) {
+        auto stored = co_await store_.read_point(name, size);
+        if (!stored && !remote::is_damage(stored.error()))
+            co_return std::unexpected(stored.error());
+        if (!stored) {
+            history_.add_corrupt(name);
+            co_return true;
+        }
+        point = std::make_shared<const remote::RestorePoint>(*std::move(stored));
+    }
+    CO_TRY_STATUS(co_await read_topics(point->metadata, std::move(records)));
+    auto add = [&] { return history_.add(std::move(point), topics_); };
+    co_return co_await run_on_worker(store_.runtime(), add);
+}
+
+Task<Status> Collector::read_topics(const remote::Extent& metadata, Buffer records) {
+    if (metadata.key == topics_key_) co_return Status();
+    if (records.empty()) {
+        const ObjectInfo object{metadata.key, metadata.size, {}};
+        const auto head = co_await store_.read_cluster_head(object);
+        if (!head && !remote::is_damage(head.error())) co_return std::unexpected(head.error());
+        if (head) records = head->records;
+    }
+    auto decode = [&records] { return remote::topic_policies(records); };
+    topics_ = co_await run_on_worker(store_.runtime(), decode);
+    topics_key_ = metadata.key;
+    co_return Status();
+}
+
+Task<> Collector::note_purges() {
+    auto note = [this, image = services_.metadata.image_pointer()] {
+        const remote::RestorePoint& newest = *pass_.newest;
         auto purged = remote::purged_topics(*image);
         // The newest point has to say so first.
         std::erase_if(purged,
@@ -100,138 +210,48 @@ Task<Result<bool>> Collector::plan(remote::PointList& list,
         purged_ = std::move(purged);
         return true;
     };
-    (void)co_await run_on_worker(store_.runtime(), note_purges);
-    auto find_reported = [&] { return Reported(reports, newest); };
-    const Reported reported = co_await run_on_worker(store_.runtime(), find_reported);
-    CO_TRY(const bool has_lists, co_await read_lists(reported));
-    if (!has_lists) co_return false;
-    const Settings& settings = services_.metadata.settings();
-    const int64_t retention_ms = settings.flag(setting::kOttlaRemoteRetentionPaused)
-                                     ? INT64_MAX
-                                     : settings.number(setting::kOttlaBackupRetentionMs);
-    CO_TRY(std::vector<ObjectInfo> packs, co_await store_.list(remote::kPacksFolder));
-    pace_ = 1 + (std::ssize(packs) / kListedPacksPerInterval);
-    CO_TRY_STATUS(
-        co_await expire_points(list, packs, retention_ms, std::min(audit.started_at, now)));
-    auto find_unused = [&] {
-        CHECK(log_starts(list).has_value(), "no pack is deleted before every point was read");
-        history_.keep_only(list);
-        return take_unused(packs, reports, reported, newest.name.generation, now);
-    };
-    planned_removals_ = co_await run_on_worker(store_.runtime(), find_unused);
-    if (may_have_heads_) CO_TRY_STATUS(co_await plan_head_removals(list, retention_ms, now));
-    advance_horizon(list, interval);
-    auto find_due = [&] { return find_erasures(packs, list, reported); };
-    planned_erasures_ = co_await run_on_worker(store_.runtime(), find_due);
-    co_return planned_erasures_.size() < kErasuresPerPass;
+    (void)co_await run_on_worker(store_.runtime(), note);
 }
 
-Task<Status> Collector::delete_planned(DeletionGuard& guard) {
-    std::vector<std::string> unused = std::exchange(planned_removals_, {});
-    const std::vector<Erasure> due = std::exchange(planned_erasures_, {});
-    CO_TRY_STATUS(co_await guard.admit_deletion());
-    CO_TRY_STATUS(co_await store_.remove(std::move(unused)));
-    Status first_damage;
-    auto erase = [&](size_t i) { return erase_in(due[i], guard, first_damage); };
-    CO_TRY_STATUS(co_await fan_out(store_.runtime(), due.size(), 2, erase));
-    co_return first_damage;
-}
-
-std::vector<remote::TailRoot> Collector::all_roots(const Reported& reported) const {
+std::vector<remote::TailRoot> Collector::all_roots() const {
     std::vector<remote::TailRoot> roots = history_.roots();
-    roots.insert(roots.end(), reported.roots.begin(), reported.roots.end());
+    roots.insert(roots.end(), reported_.roots.begin(), reported_.roots.end());
     std::erase_if(roots, [this](const auto& root) { return is_purged(root.first.extent.key); });
     return roots;
 }
 
-Task<Result<bool>> Collector::read_lists(const Reported& reported) {
-    std::optional<Instant> deadline;
-    for (size_t reads = 0; reads < kListReadsPerPass;) {
-        auto find_unread = [&] {
-            std::set<remote::TailPart> found;
-            const auto add_unread = [&](const remote::TailPart& part, ListState state) {
-                if (state == ListState::unread_list && reads + found.size() < kListReadsPerPass)
-                    found.insert(part);
-            };
-            for (const auto& [root, from] : all_roots(reported))
-                lists_.walk(root, from, add_unread);
-            return std::vector(found.begin(), found.end());
+Task<Status> Collector::read_lists() {
+    auto find_unread = [this] {
+        std::set<remote::TailPart> found;
+        const auto add_unread = [&found](const remote::TailPart& part, ListState state) {
+            if (state == ListState::unread_list) found.insert(part);
         };
+        for (const auto& [root, from] : all_roots()) lists_.walk(root, from, add_unread);
+        return std::vector(found.begin(), found.end());
+    };
+    while (true) {
         const auto unread = co_await run_on_worker(store_.runtime(), find_unread);
-        if (unread.empty()) co_return true;
-        // The time counts from the first read, so each pass makes progress.
-        if (!deadline) deadline = store_.runtime().now() + kReadTimePerPass;
-        if (store_.runtime().now() >= *deadline) break;
-        auto read = [&](size_t i) { return read_list(unread[i], *deadline); };
-        CO_TRY_STATUS(co_await fan_out(store_.runtime(), unread.size(), 4, read));
-        reads += unread.size();
+        if (unread.empty()) co_return Status();
+        auto read = [&](size_t i) { return store_.read_part_list(unread[i], lists_); };
+        CO_TRY_STATUS(co_await fan_out(store_.runtime(), unread.size(), kParallelListReads, read));
     }
-    co_return false;
-}
-
-Task<Status> Collector::read_list(remote::TailPart list, Instant deadline) {
-    if (store_.runtime().now() >= deadline) co_return Status();
-    co_return co_await store_.read_part_list(std::move(list), lists_);
 }
 
 /// A list stands for what it names, since the leaders do not read it.
-void Collector::find_missing(const std::vector<ObjectInfo>& packs) {
-    missing_ = history_.missing(packs);
+void Collector::find_missing() {
+    missing_ = history_.missing(packs_);
     for (const remote::TailRoot& root : history_.roots()) {
         lists_.walk(root.first, root.second, [&](const remote::TailPart& part, ListState state) {
             if (state == ListState::damaged_list ||
-                !std::ranges::binary_search(packs, part.extent.key, {}, &ObjectInfo::key))
+                !std::ranges::binary_search(packs_, part.extent.key, {}, &ObjectInfo::key))
                 missing_.insert(root.first.extent.key);
         });
     }
     std::erase_if(missing_, [this](const std::string& key) { return is_purged(key); });
 }
 
-Task<Result<bool>> Collector::read_points(const remote::PointList& list) {
-    const Instant deadline = store_.runtime().now() + kReadTimePerPass;
-    size_t reads = 0;
-    for (const auto& [name, size] : list.points) {
-        if (history_.knows(name)) continue;
-        if (++reads > kPointReadsPerPass || store_.runtime().now() >= deadline) co_return false;
-        const auto point = co_await store_.read_point(name, size);
-        if (!point && !remote::is_damage(point.error())) co_return std::unexpected(point.error());
-        if (point) {
-            co_await add(*point);
-        } else {
-            history_.add_corrupt(name);
-        }
-    }
-    co_return true;
-}
-
-Task<Status> Collector::expire_points(remote::PointList& list,
-                                      std::vector<ObjectInfo>& packs,
-                                      int64_t retention_ms,
-                                      WallTime audited_at) {
-    auto decide = [&] {
-        std::ranges::sort(packs, {}, &ObjectInfo::key);
-        find_missing(packs);
-        return history_.expired(list, missing_, retention_ms, audited_at);
-    };
-    const std::vector<remote::BackupName> expired =
-        co_await run_on_worker(store_.runtime(), decide);
-    for (const remote::BackupName& name : expired) {
-        CHECK(!list.held.contains(name) && name < list.points.rbegin()->first,
-              "neither a held point nor the newest one expires");
-    }
-    std::vector<std::string> keys(expired.size());
-    std::ranges::transform(expired, keys.begin(), &remote::point_key);
-    CO_TRY_STATUS(co_await store_.remove(std::move(keys)));
-    for (const remote::BackupName& name : expired) list.points.erase(name);
-    co_return Status();
-}
-
-std::vector<std::string> Collector::take_unused(std::vector<ObjectInfo>& packs,
-                                                const Reports& reports,
-                                                const Reported& reported,
-                                                uint32_t generation,
-                                                WallTime now) {
-    const std::vector<remote::TailRoot> roots = all_roots(reported);
+std::vector<std::string> Collector::take_unused(int64_t min_age_ms) {
+    const std::vector<remote::TailRoot> roots = all_roots();
     std::vector<std::string_view> listed;
     // It is unknown which objects of these topics a list names, and it may be put back.
     std::set<std::string_view> unlisted_topics;
@@ -244,20 +264,22 @@ std::vector<std::string> Collector::take_unused(std::vector<ObjectInfo>& packs,
     for (const auto& [root, from] : roots) lists_.walk(root, from, note);
     std::ranges::sort(listed);
     const auto is_named = [&](const std::string& key) {
-        return history_.names(key) || reported.names(key) ||
+        return history_.names(key) || reported_.names(key) ||
                std::ranges::binary_search(listed, std::string_view(key)) ||
                unlisted_topics.contains(remote::key_suffix(key));
     };
     std::vector<std::string> unused;
-    std::erase_if(packs, [&](const ObjectInfo& pack) {
+    std::erase_if(packs_, [&](const ObjectInfo& pack) {
         const auto name = remote::backup_name(pack.key);
         if (!name) return true;
-        const auto report = reports.find(name->writer);
+        const auto report = pass_.reports.find(name->writer);
         const bool is_settled =
-            name->generation < generation ||
-            (report != reports.end() && report->second.name.serial > name->serial) ||
-            now.value() - pack.modified.value() > kLeftoverAgeMs;
-        const bool is_unused = is_purged(pack.key) || (is_settled && !is_named(pack.key));
+            name->generation < pass_.newest->name.generation ||
+            (report != pass_.reports.end() && report->second.name.serial > name->serial) ||
+            pass_.now.value() - pack.modified.value() > kLeftoverAgeMs;
+        const bool is_old = std::min(name->time, pack.modified).value() <=
+                            std::max<int64_t>(pass_.now.value(), 0) - min_age_ms;
+        const bool is_unused = is_purged(pack.key) || (is_settled && is_old && !is_named(pack.key));
         if (is_unused) unused.push_back(pack.key);
         return is_unused;
     });
@@ -265,8 +287,9 @@ std::vector<std::string> Collector::take_unused(std::vector<ObjectInfo>& packs,
     return unused;
 }
 
-void Collector::advance_horizon(const remote::PointList& list, Duration interval) {
+void Collector::advance_horizon() {
     const Instant now = store_.runtime().now();
+    const remote::PointList& list = pass_.list;
     uint64_t oldest = UINT64_MAX;
     for (const auto& [name, size] : list.points) {
         if (!list.held.contains(name) || name == list.points.rbegin()->first)
@@ -274,38 +297,33 @@ void Collector::advance_horizon(const remote::PointList& list, Duration interval
     }
     if (now >= next_horizon_at_) {
         horizon_ = std::exchange(next_horizon_, oldest);
-        next_horizon_at_ = now + interval;
+        next_horizon_at_ = now + pass_.interval;
     }
     // A hold may have been released.
     horizon_ = std::min(horizon_, oldest);
 }
 
-std::vector<Collector::Erasure> Collector::find_erasures(const std::vector<ObjectInfo>& packs,
-                                                         const remote::PointList& list,
-                                                         const Reported& reported) {
-    std::erase_if(kept_counts_, [this](const auto& one) { return !history_.names(one.first); });
+std::vector<Collector::Erasure> Collector::find_erasures() {
     const WallTime purged_at =
         purged_.empty() ? kNoTimestamp : std::ranges::max(std::views::values(purged_));
     std::vector<Erasure> due;
-    for (const ObjectInfo& pack : packs) {
+    for (const ObjectInfo& pack : packs_) {
         if (due.size() == kErasuresPerPass) break;
         if (remote::key_suffix(pack.key) != remote::kSharedPack) continue;
-        auto kept = history_.used_positions(pack.key, list, horizon_);
-        if (reported.unfinished_packs.contains(pack.key)) kept.reset();
+        auto kept = history_.used_positions(pack.key, pass_.list, horizon_);
+        if (reported_.unfinished_packs.contains(pack.key)) kept.reset();
         if (kept) {
-            for (auto at = reported.extents.lower_bound({pack.key, 0});
-                 at != reported.extents.end() && at->first == pack.key; ++at)
+            for (auto at = reported_.extents.lower_bound({pack.key, 0});
+                 at != reported_.extents.end() && at->first == pack.key; ++at)
                 kept->push_back(at->second);
             std::ranges::sort(*kept);
             kept->erase(std::ranges::unique(*kept).begin(), kept->end());
         }
-        const auto count = kept_counts_.find(pack.key);
-        const bool has_unused =
-            kept && (count == kept_counts_.end() || count->second > kept->size());
+        const bool has_removed = kept && history_.is_erasure_due(pack, *kept, horizon_, pass_.now);
         const bool may_have_purged =
             !purged_.empty() && !erased_.contains(pack.key) &&
             remote::backup_name(pack.key)->time.value() - kLeftoverAgeMs < purged_at.value();
-        if (has_unused || may_have_purged) due.push_back({pack, std::move(kept)});
+        if (has_removed || may_have_purged) due.push_back({pack, std::move(kept)});
     }
     return due;
 }
@@ -320,19 +338,17 @@ Task<Status> Collector::erase_in(const Erasure& erasure,
     if (!erased && !remote::is_damage(erased.error())) co_return erased;
     if (first_damage) first_damage = erased;
     if (erased && !purged_.empty()) erased_.insert(erasure.pack.key);
-    if (erased && erasure.kept) kept_counts_[erasure.pack.key] = erasure.kept->size();
+    if (erased && erasure.kept) history_.note_erasure(erasure.pack.key, *erasure.kept);
     co_return Status();
 }
 
 /// The backup of version 0.3 expires like a point before the first, but only where even the oldest
 /// point has replaced it.
-Task<Status> Collector::plan_head_removals(const remote::PointList& list,
-                                           int64_t retention_ms,
-                                           WallTime now) {
+Task<Status> Collector::plan_head_removals() {
     const metadata::ImagePtr image = services_.metadata.image_pointer();
     const bool is_upgraded = metadata::first_node_below(*image, metadata::kTrashLevel) == kNoBroker;
-    const auto [name, size] = *list.points.begin();
-    const bool has_expired = is_upgraded && now.value() - name.time.value() >= retention_ms;
+    const auto [name, size] = *pass_.list.points.begin();
+    const bool has_expired = is_upgraded && pass_.now.value() - name.time.value() >= retention_ms();
     if (!has_expired && purged_.empty()) co_return Status();
     CO_TRY(const auto objects, co_await store_.list(remote::kPartitionsFolder));
     CO_TRY(const auto heads, co_await store_.list(remote::kClusterBackupFolder));

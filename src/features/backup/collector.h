@@ -2,19 +2,22 @@
 // Collector: expires restore points, deletes what no point names, and erases in the shared packs that stay
 // what no point names there, and purged topics. Tiering deletes the segments.
 //
-// A pass has two phases. `plan` runs between two points of the same writer, so it limits the time of its reads.
-// `delete_planned` can take minutes, so the writer goes on with its points meanwhile. Passes do not overlap.
+// A pass can take minutes, so it runs beside the writer of the points, on a snapshot of the reports and the points.
+// No later point names what that snapshot has given up. Passes do not overlap.
 //
-// Invariants: it deletes nothing before it has read every point and its lists, and a point before its packs. A pack that no
-// point has named yet goes only when a later report of its writer has dropped it, or after an hour.
+// Invariants: it deletes nothing before it has read every point and its lists, and a point before its packs. A pack
+// that no point names stays until it is as old as the retention, because a rehearsal may be reading a thinned point.
+// It also stays until a later report of its writer has dropped it, or for an hour.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "features/backup/segment_audit.h"
@@ -37,30 +40,40 @@ public:
     virtual Task<Status> admit_deletion() = 0;
 };
 
+struct CollectionPass {
+    Reports reports;
+    /// Listed after the reports were read.
+    remote::PointList list;
+    remote::RestorePointPtr newest;
+    SegmentAudit audit;
+    /// What has expired goes by this time (controller/clocks.h).
+    WallTime now;
+    Duration interval{};
+};
+
+/// What a pass has found out for the next points.
+struct CollectorFindings {
+    std::set<std::string> missing_packs;
+    /// The lowest log start of each partition's segments, in the points up to `last_point`.
+    std::map<remote::PartitionId, Offset> log_starts;
+    remote::BackupName last_point;
+};
+
 class Collector {
 public:
     Collector(const broker::Services& services, remote::BackupStore& store)
         : services_(services), store_(store) {}
 
-    Task<> add(const remote::RestorePoint& point);
-    /// `list` was made after `reports` were read, and loses the points that expire.
-    /// Returns whether the plan has all the work that is due.
-    Task<Result<bool>> plan(remote::PointList& list,
-                            const remote::RestorePoint& newest,
-                            const Reports& reports,
-                            SegmentAudit audit,
-                            WallTime now,
-                            Duration interval);
-    /// Follows each `plan`, also a failed one. It touches nothing that `add` and the accessors use.
-    Task<Status> delete_planned(DeletionGuard& guard);
-    /// How many intervals to wait after a pass. Each lists all packs.
-    [[nodiscard]] int64_t pace() const { return pace_; }
+    /// At any time. It saves the next pass from downloading a point and the `records` of its metadata.
+    void note_written(remote::RestorePointPtr point, Buffer records);
 
-    /// Nothing until it has read all these points.
-    [[nodiscard]] std::optional<std::map<remote::PartitionId, Offset>> log_starts(
-        const remote::PointList& list) const;
-    /// As of the last pass.
-    [[nodiscard]] const std::set<std::string>& missing_packs() const { return missing_; }
+    // The steps of a pass, in their order.
+    Task<Result<std::vector<remote::BackupName>>> find_expired(CollectionPass pass);
+    /// `latest`: the points as the writer knows them, which may change during the call.
+    Task<Result<CollectorFindings>> plan(std::vector<remote::BackupName> removed,
+                                         const remote::PointList& latest);
+    /// Returns the time until the next pass is due.
+    Task<Result<Duration>> delete_planned(DeletionGuard& guard);
 
 private:
     /// What the reports name that a point may still take.
@@ -69,6 +82,7 @@ private:
         std::set<std::string_view> unfinished_packs;
         std::vector<remote::TailRoot> roots;
 
+        Reported() = default;
         Reported(const Reports& reports, const remote::RestorePoint& newest);
         [[nodiscard]] bool names(std::string_view key) const;
     };
@@ -79,34 +93,29 @@ private:
     };
 
     [[nodiscard]] bool is_purged(const std::string& key) const;
-    Task<Result<bool>> read_points(const remote::PointList& list);
-    [[nodiscard]] std::vector<remote::TailRoot> all_roots(const Reported& reported) const;
-    Task<Result<bool>> read_lists(const Reported& reported);
-    Task<Status> read_list(remote::TailPart list, Instant deadline);
-    void find_missing(const std::vector<ObjectInfo>& packs);
-    Task<Status> expire_points(remote::PointList& list,
-                               std::vector<ObjectInfo>& packs,
-                               int64_t retention_ms,
-                               WallTime audited_at);
-    /// Leaves the others in `packs`.
-    std::vector<std::string> take_unused(std::vector<ObjectInfo>& packs,
-                                         const Reports& reports,
-                                         const Reported& reported,
-                                         uint32_t generation,
-                                         WallTime now);
-    void advance_horizon(const remote::PointList& list, Duration interval);
-    std::vector<Erasure> find_erasures(const std::vector<ObjectInfo>& packs,
-                                       const remote::PointList& list,
-                                       const Reported& reported);
+    [[nodiscard]] int64_t retention_ms() const;
+    Task<Status> read_points(remote::PointList list);
+    /// Returns false if the history has to be read again.
+    Task<Result<bool>> read_point(remote::BackupName name, uint64_t size);
+    Task<Status> read_topics(const remote::Extent& metadata, Buffer records);
+    Task<> note_purges();
+    [[nodiscard]] std::vector<remote::TailRoot> all_roots() const;
+    Task<Status> read_lists();
+    void find_missing();
+    /// Leaves the others in `packs_`.
+    std::vector<std::string> take_unused(int64_t min_age_ms);
+    void advance_horizon();
+    std::vector<Erasure> find_erasures();
     Task<Status> erase_in(const Erasure& erasure, DeletionGuard& guard, Status& first_damage);
-    Task<Status> plan_head_removals(const remote::PointList& list,
-                                    int64_t retention_ms,
-                                    WallTime now);
+    Task<Status> plan_head_removals();
 
     const broker::Services& services_;
     remote::BackupStore& store_;
+    std::map<remote::BackupName, std::pair<remote::RestorePointPtr, Buffer>> written_;
     remote::PointHistory history_;
-    std::set<std::string> missing_;
+    /// Of the point that was added last.
+    std::string topics_key_;
+    remote::TopicPoliciesPtr topics_;
     std::map<Uuid, WallTime> purged_;
     /// Shared packs that have none of those topics.
     std::set<std::string> erased_;
@@ -116,12 +125,16 @@ private:
     uint64_t horizon_ = 0;
     uint64_t next_horizon_ = 0;
     Instant next_horizon_at_;
-    /// By shared pack: how many extents its last erasure has left.
-    std::map<std::string, size_t> kept_counts_;
+    bool may_have_heads_ = true;
+
+    // Of the current pass.
+    CollectionPass pass_;
+    Reported reported_;
+    std::vector<ObjectInfo> packs_;
+    std::set<std::string> missing_;
     std::vector<std::string> planned_removals_;
     std::vector<Erasure> planned_erasures_;
-    int64_t pace_ = 1;
-    bool may_have_heads_ = true;
+    Duration pause_{};
 };
 
 }  // namespace ottla::backup

@@ -30,6 +30,10 @@ void limit_arrivals(std::vector<std::pair<Offset, WallTime>>& arrivals) {
     arrivals.erase(closest + 1);
 }
 
+bool is_backed_up(replication::Partition& partition) {
+    return partition.replicas().is_leading() && !partition.log().is_offline();
+}
+
 }  // namespace
 
 LedPartitions::LedPartitions(const broker::Services& services, broker::RemoteLogs& logs)
@@ -38,11 +42,6 @@ LedPartitions::LedPartitions(const broker::Services& services, broker::RemoteLog
       pending_(services.metrics.gauge(
           "ottla_backup_pending_partitions",
           "Changed partitions that the current round of the backup has not stored yet.")) {}
-
-bool LedPartitions::is_backed_up(replication::Partition& partition) const {
-    return partition.replicas().is_leading() && !partition.log().is_offline() &&
-           !backup_form(services_, partition).is_suspended;
-}
 
 void LedPartitions::check(const broker::PartitionKey& key,
                           replication::Partition& partition,
@@ -57,17 +56,31 @@ void LedPartitions::check(const broker::PartitionKey& key,
         found = entries_.emplace(key, Entry{{services_, logs_, partition}, is_urgent}).first;
     }
     Entry& entry = found->second;
+    auto& queue = queues(Priority::fresh).copies;
     if (entry.copier.needs_update(partition, round) && !std::exchange(entry.is_queued, true))
-        queue_.insert(entry.is_urgent ? queue_.begin() : queue_.end(), key);
-    if (!entry.is_queued) queue_tail(key, entry, round);
+        queue.insert(entry.is_urgent ? queue.begin() : queue.end(), key);
+    if (!entry.is_queued) queue_rest(key, entry, round);
 }
 
-void LedPartitions::queue_tail(const broker::PartitionKey& key,
+void LedPartitions::queue_rest(const broker::PartitionKey& key,
                                Entry& entry,
                                const CopyRound& round) {
     if (entry.copier.needs_tail_step(round) && !std::exchange(entry.is_tail_queued, true))
-        tails_.push_back(key);
+        queues(Priority::fresh).tails.push_back(key);
+    const std::optional<BackupForm> form = entry.copier.needed_replacement(round);
+    if (!form || std::exchange(entry.is_replacement_queued, true)) return;
+    Queues& replacements = queues(Priority::replacement);
+    (form->has_tail ? replacements.tails : replacements.copies).push_back(key);
 }
+
+size_t LedPartitions::count_pending() {
+    size_t count = 0;
+    for (const Queues& some : queues_) count += some.copies.size() + some.tails.size();
+    pending_.set(static_cast<int64_t>(count));
+    return count;
+}
+
+Task<bool> LedPartitions::has_work() { co_return count_pending() > 0; }
 
 Task<bool> LedPartitions::find_changed(CopyRound& round) {
     TimeSlice slice(services_.ports.runtime);
@@ -79,8 +92,10 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         if (slice.is_over()) co_await slice.yield();
     }
     const auto is_gone = [this](const auto& key) { return !entries_.contains(key); };
-    std::erase_if(queue_, is_gone);
-    std::erase_if(tails_, is_gone);
+    for (Queues& some : queues_) {
+        std::erase_if(some.copies, is_gone);
+        std::erase_if(some.tails, is_gone);
+    }
     const auto& all = services_.partitions.all();
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
@@ -88,47 +103,60 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         if (slice.is_over()) co_await slice.yield();
         at = all.upper_bound(key);
     }
-    pending_.set(std::ssize(queue_) + std::ssize(tails_));
-    co_return has_work();
+    co_return count_pending() > 0;
 }
 
-Task<bool> LedPartitions::copy(CopyRound& round) {
+Task<bool> LedPartitions::copy(CopyRound& round, Priority priority) {
     TimeSlice slice(services_.ports.runtime);
-    const auto may_copy_tail = [&] { return !tails_.empty() && round.admits_tail(); };
-    while ((!queue_.empty() || may_copy_tail()) && !round.packs.is_full()) {
-        if (!queue_.empty()) co_await copy_next(round);
-        if (may_copy_tail()) co_await copy_next_tail(round);
+    auto& [copies, tails] = queues(priority);
+    const bool replaces = priority == Priority::replacement;
+    const auto step = replaces ? &LedPartitions::replace_next : &LedPartitions::copy_next;
+    const auto step_tail = replaces ? &LedPartitions::replace_next : &LedPartitions::copy_next_tail;
+    const auto may_copy_tail = [&] { return !tails.empty() && round.admits_tail(); };
+    while ((!copies.empty() || may_copy_tail()) && !round.packs.has_sealed()) {
+        if (!copies.empty()) co_await (this->*step)(round, copies);
+        if (may_copy_tail()) co_await (this->*step_tail)(round, tails);
+        round.has_progress = true;
         if (slice.is_over()) co_await slice.yield();
     }
-    co_return has_work();
+    co_return !copies.empty() || !tails.empty();
 }
 
-Task<> LedPartitions::copy_next(CopyRound& round) {
-    const broker::PartitionKey key = queue_.front();
-    queue_.pop_front();
+Task<> LedPartitions::copy_next(CopyRound& round, std::deque<broker::PartitionKey>& queue) {
+    const broker::PartitionKey key = queue.front();
+    queue.pop_front();
     Entry& entry = entries_.at(key);
     const Result<bool> is_complete = co_await entry.copier.step(round);
     entry.is_queued = is_complete == false;
-    if (entry.is_queued) queue_.push_back(key);
+    if (entry.is_queued) queues(Priority::backlog).copies.push_back(key);
     // Also after a failure: the list of segments may wait for their metadata.
-    queue_tail(key, entry, round);
+    queue_rest(key, entry, round);
     note_outcome(key, is_complete, round);
 }
 
-Task<> LedPartitions::copy_next_tail(CopyRound& round) {
-    const broker::PartitionKey key = tails_.front();
-    tails_.pop_front();
+Task<> LedPartitions::copy_next_tail(CopyRound& round, std::deque<broker::PartitionKey>& queue) {
+    const broker::PartitionKey key = queue.front();
+    queue.pop_front();
     Entry& entry = entries_.at(key);
     const Result<bool> is_complete = co_await entry.copier.step_tail(round);
     entry.is_tail_queued = is_complete == false;
-    if (entry.is_tail_queued) tails_.push_back(key);
+    if (entry.is_tail_queued) queues(Priority::backlog).tails.push_back(key);
+    note_outcome(key, is_complete, round);
+}
+
+Task<> LedPartitions::replace_next(CopyRound& round, std::deque<broker::PartitionKey>& queue) {
+    const broker::PartitionKey key = queue.front();
+    Entry& entry = entries_.at(key);
+    const Result<bool> is_complete = co_await entry.copier.step_replacement(round);
+    entry.is_replacement_queued = is_complete == false;
+    if (!entry.is_replacement_queued) queue.pop_front();
     note_outcome(key, is_complete, round);
 }
 
 void LedPartitions::note_outcome(const broker::PartitionKey& key,
                                  const Result<bool>& outcome,
                                  CopyRound& round) {
-    pending_.set(std::ssize(queue_) + std::ssize(tails_));
+    count_pending();
     if (outcome) return;
     round.is_incomplete = round.is_incomplete || outcome.error().code == ErrorCode::would_block;
     const metadata::TopicPtr topic = services_.metadata.image().topic(key.topic_id);
@@ -199,7 +227,7 @@ Task<bool> LedPartitions::add_to(remote::BackupReport& report, const CopyRound& 
         entry.copier.add_to(report, round);
         if (slice.is_over()) co_await slice.yield();
     }
-    co_return has_work();
+    co_return count_pending() > 0;
 }
 
 Task<bool> LedPartitions::has_new_schemas(broker::PartitionKey key) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// LedPartitions: the backups of the partitions that one shard leads. Those that have changed get one
-// extent each in rotation, so a large copy delays no other. Offsets and schemas go first, and the
-// tails have a queue of their own.
+// LedPartitions: the backups of the partitions that one shard leads. Within a Priority, they get one extent each
+// in rotation, so a large copy delays no other. Offsets and schemas go first, and the tails have queues of their own,
+// since the upload quota applies only to them. Replacements are made one after another.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <optional>
@@ -19,10 +20,11 @@ class LedPartitions {
 public:
     LedPartitions(const broker::Services& services, broker::RemoteLogs& logs);
 
-    // One call at a time. The first three return whether work is left.
+    // One call at a time. The first four return whether work is left.
     Task<bool> find_changed(CopyRound& round);
-    /// Until the packs are full, or only tails are left that the quota does not admit.
-    Task<bool> copy(CopyRound& round);
+    /// Only of this priority. It ends with a full pack, or when only tails are left that the quota does not admit.
+    Task<bool> copy(CopyRound& round, Priority priority);
+    Task<bool> has_work();
     Task<bool> add_to(remote::BackupReport& report, const CopyRound& round);
     /// Says of idle partitions that their backups are still complete. Returns whether that needs a report.
     Task<bool> confirm(const CopyRound& round);
@@ -42,21 +44,29 @@ private:
         bool is_urgent = false;
         bool is_queued = false;
         bool is_tail_queued = false;
+        bool is_replacement_queued = false;
+    };
+    struct Queues {
+        std::deque<broker::PartitionKey> copies;
+        std::deque<broker::PartitionKey> tails;
     };
     /// The records below each offset, and from the one before, have arrived after that time.
     using Arrivals = std::vector<std::pair<Offset, WallTime>>;
 
-    [[nodiscard]] bool is_backed_up(replication::Partition& partition) const;
     void check(const broker::PartitionKey& key,
                replication::Partition& partition,
                const CopyRound& round);
-    void queue_tail(const broker::PartitionKey& key, Entry& entry, const CopyRound& round);
-    Task<> copy_next(CopyRound& round);
-    Task<> copy_next_tail(CopyRound& round);
+    /// What follows an update.
+    void queue_rest(const broker::PartitionKey& key, Entry& entry, const CopyRound& round);
+    Task<> copy_next(CopyRound& round, std::deque<broker::PartitionKey>& queue);
+    Task<> copy_next_tail(CopyRound& round, std::deque<broker::PartitionKey>& queue);
+    Task<> replace_next(CopyRound& round, std::deque<broker::PartitionKey>& queue);
     void note_outcome(const broker::PartitionKey& key,
                       const Result<bool>& outcome,
                       CopyRound& round);
-    [[nodiscard]] bool has_work() const { return !queue_.empty() || !tails_.empty(); }
+    Queues& queues(Priority priority) { return queues_.at(std::to_underlying(priority)); }
+    /// Also sets the metric.
+    size_t count_pending();
     void judge_lag(const replication::Partition& partition,
                    const remote::RestorePoint& point,
                    WallTime arrived,
@@ -67,8 +77,7 @@ private:
     broker::RemoteLogs& logs_;
     Gauge& pending_;
     std::map<broker::PartitionKey, Entry> entries_;
-    std::deque<broker::PartitionKey> queue_;
-    std::deque<broker::PartitionKey> tails_;
+    std::array<Queues, kPriorities.size()> queues_;
     uint64_t barrier_ = 0;
     uint64_t leaderships_ = 0;
     /// The log ends that have not been reached yet.

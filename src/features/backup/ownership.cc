@@ -24,8 +24,6 @@ namespace ottla::backup {
 
 namespace {
 
-constexpr Duration kOwnerCheckInterval = std::chrono::seconds(10);
-constexpr Duration kOwnerRetryInterval = std::chrono::milliseconds(500);
 /// For each broker with a lower id to claim an empty bucket, and for the first to claim an empty folder.
 constexpr Duration kClaimStagger = std::chrono::seconds(3);
 constexpr Duration kClaimTimeout = std::chrono::seconds(10);
@@ -53,30 +51,44 @@ Ownership::Ownership(const broker::Services& services,
     }
 }
 
-Task<Result<uint32_t>> Ownership::check() {
+Task<Result<uint32_t>> Ownership::check(Duration max_age) {
+    const Instant now = store_.runtime().now();
+    if (result_ ? checked_at_ && now - *checked_at_ < max_age : now < retry_at_) co_return result_;
     if (is_checking_) {
         (void)co_await checked_.wait();
-    } else if (store_.runtime().now() >= valid_until_) {
-        is_checking_ = true;
-        result_ = co_await read_or_claim();
-        is_checking_ = false;
-        valid_until_ =
-            store_.runtime().now() + (result_ ? kOwnerCheckInterval : kOwnerRetryInterval);
-        checked_.notify_all();
+        co_return result_;
     }
+    is_checking_ = true;
+    result_ = co_await read_or_claim();
+    is_checking_ = false;
+    checked_at_ = store_.runtime().now();
+    if (result_) {
+        start_backoff_.reset();
+        store_backoff_.reset();
+    } else {
+        const bool is_starting = result_.error().code == ErrorCode::would_block &&
+                                 !remote::is_rehearsal(services_.metadata.image());
+        retry_at_ = *checked_at_ + (is_starting ? start_backoff_ : store_backoff_).next();
+    }
+    checked_.notify_all();
     co_return result_;
 }
 
 Task<Status> Ownership::probe(Duration interval) {
+    if (store_.runtime().now() < next_probe_) co_return probed_;
     CO_TRY_STATUS(co_await check());
-    if (store_.runtime().now() < next_probe_) co_return Status();
+    probed_ = co_await try_permissions();
+    if (probed_) probe_backoff_.reset();
+    next_probe_ = store_.runtime().now() + (probed_ ? interval : probe_backoff_.next());
+    co_return probed_;
+}
+
+Task<Status> Ownership::try_permissions() {
     const std::vector<std::string> keys{fmt::format(".ottla/probe-{}", services_.node.id.value())};
     CO_TRY_STATUS(co_await store_.write(keys.front(), Buffer::copy_of("probe\n")));
     // An earlier deletion may have arrived late.
     CO_TRY_STATUS(co_await exists(keys.front()));
-    CO_TRY_STATUS(co_await store_.remove(keys));
-    next_probe_ = store_.runtime().now() + interval;
-    co_return Status();
+    co_return co_await store_.remove(keys);
 }
 
 Task<Result<uint32_t>> Ownership::read_or_claim() {

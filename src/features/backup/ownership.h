@@ -6,10 +6,12 @@
 // store, is a wrong setting or a missing mount until the operator says otherwise.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "contracts/remote_logs.h"
 #include "metadata/image.h"
 #include "ottla/sync.h"
@@ -28,9 +30,12 @@ public:
               remote::BackupStore& store,
               broker::RemoteLogs& logs);
 
-    /// The generation to write with. Results are cached briefly. would_block: the cluster is still starting,
+    /// No write or deletion follows an older check than this.
+    static constexpr Duration kMaxAge = std::chrono::seconds(10);
+
+    /// The generation to write with, as of at most `max_age` ago. would_block: the cluster is still starting,
     /// or is a rehearsal.
-    Task<Result<uint32_t>> check();
+    Task<Result<uint32_t>> check(Duration max_age = kMaxAge);
     /// Also writes, reads and deletes an object, unless that has succeeded within `interval`.
     Task<Status> probe(Duration interval);
     /// The store has passed the checks that the object `ottla-store` overrides.
@@ -38,6 +43,7 @@ public:
 
 private:
     Task<Result<uint32_t>> read_or_claim();
+    Task<Status> try_permissions();
     /// From a provisional restore (restore_progress.h). would_block if it has.
     Task<Status> take_back(Uuid id);
     Task<Result<remote::StoreOwner>> claim(Uuid id);
@@ -58,8 +64,13 @@ private:
     std::string location_ = "the remote store";
     bool is_folder_ = false;
     Result<uint32_t> result_;
-    Instant valid_until_;
+    std::optional<Instant> checked_at_;
+    Instant retry_at_;
+    Backoff start_backoff_{store_.runtime(), kPeerBackoff};
+    Backoff store_backoff_{store_.runtime(), kStoreBackoff};
+    Status probed_;
     Instant next_probe_;
+    Backoff probe_backoff_{store_.runtime(), kStoreBackoff};
     std::optional<Instant> unidentified_since_;
     bool is_identified_ = false;
     bool is_checking_ = false;

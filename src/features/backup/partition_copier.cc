@@ -43,9 +43,9 @@ BackupForm backup_form(const broker::Services& services, const replication::Part
     if (coverage.topic == remote::Coverage::Topic::state) return {BackupKind::batches};
     if (coverage.topic == remote::Coverage::Topic::rebuilt) return {};
     if (partition.remote_tier() != nullptr) return {BackupKind::segments, coverage.has_tail()};
-    if (!partition.config().log.compacts || coverage.is_opted_out)
+    if (!partition.config().log.compacts || !coverage.is_copied())
         return {BackupKind::none, coverage.has_tail()};
-    return {BackupKind::batches, false, !coverage.is_copied()};
+    return {BackupKind::batches};
 }
 
 PartitionCopier::PartitionCopier(const broker::Services& services,
@@ -58,9 +58,21 @@ PartitionCopier::PartitionCopier(const broker::Services& services,
     if (partition.log_name().topic == broker::kGroupTopic) commits_.emplace();
 }
 
-PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& partition) const {
-    const storage::Log& log = partition.log();
+bool PartitionCopier::awaits_tail(const BackupForm& form) const {
+    const remote::PartitionBackup& last = backups_.latest();
+    return form.has_tail && last.kind != BackupKind::none && last.end > last.log_start &&
+           (last.kind == BackupKind::batches || form.kind == BackupKind::none);
+}
+
+BackupForm PartitionCopier::current_form(const replication::Partition& partition) const {
     const BackupForm form = backup_form(services_, partition);
+    const bool stays_copy = awaits_tail(form) && backups_.latest().kind == BackupKind::batches;
+    return stays_copy ? BackupForm{BackupKind::batches} : form;
+}
+
+PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& partition,
+                                                    BackupForm form) const {
+    const storage::Log& log = partition.log();
     if (form.kind == BackupKind::none)
         return {form, form.has_tail ? log.log_start() : Offset{0}, {}, 0, false};
     if (form.kind == BackupKind::batches)
@@ -116,12 +128,14 @@ bool PartitionCopier::needs_update(replication::Partition& partition, const Copy
         copied_.reset();
         cleaner_at_copy_ = {kNoOffset, 0};
         update_.reset();
+        replacement_.reset();
         if (commits_) commits_.emplace();
     }
     const remote::PartitionBackup& last = backups_.latest();
-    return update_ || copied_ != state_of(partition) || lacks_a_pack(last.extents, round.point) ||
+    return update_ || copied_ != state_of(partition, current_form(partition)) ||
+           lacks_a_pack(last.extents, round.point) ||
            (last.tail && lacks_a_pack(last.tail->parts, round.point, &remote::TailPart::extent)) ||
-           last.generation != round.point.name.generation || has_overdue_values(partition);
+           last.generation != round.point.name.generation;
 }
 
 bool PartitionCopier::needs_tail_step(const CopyRound& round) const {
@@ -139,7 +153,8 @@ Task<Result<bool>> PartitionCopier::step_tail(CopyRound& round) {
     if (!needs_tail_step(round)) co_return true;
     remote::PartitionBackup next = backups_.latest();
     const LedPartition led{services_, key_, epoch_};
-    CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round));
+    std::set<std::string> keys;
+    CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round, keys));
     if (next.records_end() == records_end() && next.tail->recent == backups_.latest().tail->recent)
         co_return true;
     backups_.add(std::move(next));
@@ -166,32 +181,35 @@ void PartitionCopier::add_to(remote::BackupReport& report, const CopyRound& roun
     if (is_own(backups_.latest(), round) &&
         (!stored || stored->version() != backups_.latest().version()))
         report.partitions.emplace(id, backups_.latest_pointer());
+    if (replacement_)
+        report.unfinished_packs.insert(replacement_->keys.begin(), replacement_->keys.end());
     if (!update_) return;
     for (const remote::Extent& extent : update_->next.extents)
         report.unfinished_packs.insert(extent.key);
 }
 
-Status PartitionCopier::begin(const CopyRound& round) {
+Result<PartitionCopier::Update> PartitionCopier::begin(const CopyRound& round,
+                                                       bool is_replacement) {
     TRY(replication::Partition* const partition, leader());
     const storage::Log& log = partition->log();
     if (partition->high_watermark() < partition->replicas().epoch_start())
         return fail(ErrorCode::would_block);
     const remote::PartitionBackup& last = backups_.latest();
     const WallTime now = services_.ports.runtime.wall_time();
-    update_ = {last, state_of(*partition), log.last_stable_offset(), cleaner_state(*partition),
-               partition->purges().info(last.end).count};
-    remote::PartitionBackup& next = update_->next;
-    const BackupForm form = std::get<BackupForm>(update_->state);
+    const BackupForm form =
+        is_replacement ? backup_form(services_, *partition) : current_form(*partition);
+    Update update{last, state_of(*partition, form), log.last_stable_offset(),
+                  cleaner_state(*partition), partition->purges().info(last.end).count};
+    remote::PartitionBackup& next = update.next;
     next.kind = form.kind;
     next.generation = round.point.name.generation;
     const bool has_lost = has_lost_records(*partition, round);
     if (has_lost) next.history_start = std::max(now, WallTime{last.history_start.value() + 1});
-    if (has_lost || !form.has_tail) next.tail.reset();
+    if (has_lost || is_replacement || !form.has_tail) next.tail.reset();
     // A restore changes committed offsets, and may have skipped corrupt extents.
     if (has_lost || last.generation != next.generation || last.kind != next.kind ||
         last.log_start > log.log_start() || lacks_a_pack(last.extents, round.point) ||
-        has_overdue_values(*partition) ||
-        (next.kind == BackupKind::segments && !is_own(last, round))) {
+        is_replacement || (next.kind == BackupKind::segments && !is_own(last, round))) {
         next.extents.clear();
         next.end = Offset{0};
     }
@@ -202,17 +220,17 @@ Status PartitionCopier::begin(const CopyRound& round) {
     next.end = std::max(next.end, next.log_start);
     std::erase_if(next.extents,
                   [&next](const remote::Extent& one) { return one.end <= next.log_start; });
-    rewind(*partition, round);
-    update_->is_full = next.extents.empty();
-    if (commits_ && next.extents.size() != last.extents.size()) commits_.emplace();
+    rewind(*partition, next, round);
+    update.is_full = next.extents.empty();
     next.written = now;
     next.writer = round.packs.writer();
     next.leader_epoch = epoch_;
-    return {};
+    return update;
 }
 
-void PartitionCopier::rewind(replication::Partition& partition, const CopyRound& round) {
-    remote::PartitionBackup& next = update_->next;
+void PartitionCopier::rewind(replication::Partition& partition,
+                             remote::PartitionBackup& next,
+                             const CopyRound& round) const {
     const size_t large_bytes = round.packs.large_bytes();
     if (next.kind != BackupKind::batches) {
         next.extents.resize(remote::unmerged_extents(next.extents, large_bytes));
@@ -222,7 +240,6 @@ void PartitionCopier::rewind(replication::Partition& partition, const CopyRound&
     const storage::Log& log = partition.log();
     remote::CopiedLog copied{log.log_start(),
                              log.log_end(),
-                             log.size_bytes(),
                              log.epoch_at(next.end - 1),
                              {},
                              log.config().delete_retention_ms};
@@ -236,24 +253,103 @@ void PartitionCopier::rewind(replication::Partition& partition, const CopyRound&
 }
 
 Task<Result<bool>> PartitionCopier::step(CopyRound& round) {
-    Result<bool> is_complete = co_await advance(round);
+    Result<bool> is_complete = co_await advance_update(round);
     if (is_complete != false) update_.reset();
     if (!is_complete && commits_) commits_.emplace();
     co_return is_complete;
 }
 
-Task<Result<bool>> PartitionCopier::advance(CopyRound& round) {
-    if (!update_) CO_TRY_STATUS(begin(round));
-    remote::PartitionBackup& next = update_->next;
+Task<Result<bool>> PartitionCopier::advance_update(CopyRound& round) {
+    if (!update_) {
+        CO_TRY(const replication::Partition* const partition, leader());
+        // The list of segments has ended with tiering.
+        if (awaits_tail(current_form(*partition))) co_return true;
+        CO_TRY(update_, begin(round, false));
+        if (commits_ && update_->next.extents.size() != backups_.latest().extents.size())
+            commits_.emplace();
+    }
+    CO_TRY(const bool is_complete, co_await extend(*update_, commits_, round));
+    if (!is_complete) co_return false;
+    // A new copy or a new history makes the replacement needless or wrong.
+    if ((update_->is_full && update_->next.kind == BackupKind::batches) ||
+        update_->next.history_start != backups_.latest().history_start)
+        replacement_.reset();
+    CO_TRY_STATUS(finish(*update_, round));
+    co_return true;
+}
+
+std::optional<BackupForm> PartitionCopier::needed_replacement(const CopyRound& round) const {
+    const Result<replication::Partition*> partition = leader();
+    if (!partition || (update_ && update_->is_full)) return std::nullopt;
+    const remote::PartitionBackup& last = backups_.latest();
+    const BackupForm form = backup_form(services_, **partition);
+    const bool is_copy = form.kind == BackupKind::batches && last.kind == BackupKind::batches;
+    const bool is_due = is_copy && (has_overdue_values(**partition) ||
+                                    remote::is_oversized(last, (*partition)->log().size_bytes(),
+                                                         round.packs.large_bytes()));
+    const bool has_begun = replacement_ && std::get<BackupForm>(replacement_->state) == form;
+    return is_due || has_begun || awaits_tail(form) ? std::optional(form) : std::nullopt;
+}
+
+Task<Result<bool>> PartitionCopier::step_replacement(CopyRound& round) {
+    const std::optional<BackupForm> form = needed_replacement(round);
+    if (replacement_ && std::get<BackupForm>(replacement_->state) != form) replacement_.reset();
+    if (!form) co_return true;
+    Result<bool> is_complete = co_await advance_replacement(round);
+    if (is_complete != false) {
+        replacement_.reset();
+        replacement_commits_.reset();
+    }
+    co_return is_complete;
+}
+
+Task<Result<bool>> PartitionCopier::advance_replacement(CopyRound& round) {
+    if (!replacement_) {
+        CO_TRY(replacement_, begin(round, true));
+        if (commits_) replacement_commits_.emplace();
+    }
+    Update& update = *replacement_;
+    remote::PartitionBackup& next = update.next;
+    if (next.generation != round.point.name.generation) co_return fail(ErrorCode::would_block);
+    const remote::PartitionBackup& last = backups_.latest();
+    const bool has_same_history = next.history_start == last.history_start;
+    if (has_same_history) update.target = std::max(update.target, last.records_end());
+    if (!next.tail) {
+        CO_TRY(const bool is_complete, co_await extend(update, replacement_commits_, round));
+        if (!is_complete) co_return false;
+    }
+    if (next.tail) {
+        const LedPartition led{services_, key_, epoch_};
+        CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round, update.keys));
+        round.has_changes = true;
+        if (!is_complete) co_return false;
+        if (next.tail->end < update.target) co_return fail(ErrorCode::would_block);
+    }
+    if (has_same_history) {
+        next.written = std::max(next.written, last.written);
+        next.log_start = std::max(next.log_start, last.log_start);
+        next.end = std::max(next.end, next.log_start);
+        std::erase_if(next.extents,
+                      [&next](const remote::Extent& one) { return one.end <= next.log_start; });
+        if (next.tail) remote::trim_tail(*next.tail, next.end);
+    }
+    CO_TRY_STATUS(finish(update, round));
+    update_.reset();
+    commits_ = std::move(replacement_commits_);
+    co_return true;
+}
+
+Task<Result<bool>> PartitionCopier::extend(Update& update, Commits& commits, CopyRound& round) {
+    remote::PartitionBackup& next = update.next;
     CHECK(is_own(next, round), "an update is of this leader");
     Chain content;
     if (next.kind == BackupKind::segments) {
-        CO_TRY(content, co_await read_segment_list());
+        CO_TRY(content, co_await read_segment_list(next));
     } else if (next.kind == BackupKind::batches) {
-        CO_TRY(content, co_await read_batches(round.packs));
+        CO_TRY(content, co_await read_batches(update, commits, round));
     }
-    const bool is_complete = next.kind != BackupKind::batches || next.end >= update_->target;
-    if (std::get<BackupForm>(update_->state).has_tail) fit_tail(round);
+    const bool is_complete = next.kind != BackupKind::batches || next.end >= update.target;
+    if (std::get<BackupForm>(update.state).has_tail) fit_tail(next, round);
     // The leader has yet to learn of a segment, or of the end of a transaction.
     if (is_complete && next.end < backups_.latest().end && next.has_form_of(backups_.latest()) &&
         next.generation == backups_.latest().generation &&
@@ -272,15 +368,14 @@ Task<Result<bool>> PartitionCopier::advance(CopyRound& round) {
         extent.hash = hash;
         extent.end = next.end;
         if (is_complete) extent.written = next.written;
+        update.keys.insert(extent.key);
         next.extents.push_back(std::move(extent));
         round.has_changes = true;
     }
-    if (is_complete) CO_TRY_STATUS(finish(round));
     co_return is_complete;
 }
 
-Task<Result<Chain>> PartitionCopier::read_segment_list() {
-    remote::PartitionBackup& next = update_->next;
+Task<Result<Chain>> PartitionCopier::read_segment_list(remote::PartitionBackup& next) {
     CO_TRY(const broker::LiveSegments live, co_await logs_.live_segments(key_, next.end));
     if (live.segments.empty()) co_return Chain();
     next.end = live.segments.back().end;
@@ -289,16 +384,18 @@ Task<Result<Chain>> PartitionCopier::read_segment_list() {
     co_return co_await run_on_worker(services_.ports.runtime, encode);
 }
 
-Task<Result<Chain>> PartitionCopier::read_batches(const remote::PackWriter& packs) {
+Task<Result<Chain>> PartitionCopier::read_batches(Update& update,
+                                                  Commits& commits,
+                                                  const CopyRound& round) {
     Runtime& runtime = services_.ports.runtime;
-    remote::PartitionBackup& next = update_->next;
+    remote::PartitionBackup& next = update.next;
     replication::FetchAsk request;
-    request.max_bytes = packs.pack_bytes();
+    request.max_bytes = round.step_bytes;
     request.at_least_one = true;
     request.committed = true;
     request.use = storage::ReadUse::internal;
     Chain content;
-    while (next.end < update_->target && content.size() < packs.large_bytes()) {
+    while (next.end < update.target && content.size() < round.packs.large_bytes()) {
         CO_TRY(replication::Partition * partition, leader());
         request.from = next.end = std::max(next.end, partition->log().log_start());
         const replication::FetchAnswer read = co_await partition->fetch(request);
@@ -307,24 +404,24 @@ Task<Result<Chain>> PartitionCopier::read_batches(const remote::PackWriter& pack
                            fmt::format("failed to read the log: {}", name_of(read.error)));
         CO_TRY(partition, leader());
         const replication::PurgeInfo purges = partition->purges().info(request.from);
-        if (std::exchange(update_->purge_count, purges.count) != purges.count && !purges.is_intact)
+        if (std::exchange(update.purge_count, purges.count) != purges.count && !purges.is_intact)
             co_return fail(ErrorCode::would_block, "tombstones were purged during the copy");
         if (read.records.empty()) {
-            update_->target = next.end;
+            update.target = next.end;
             break;
         }
         next.end = read.records_end;
         const Instant until = runtime.now() + kCopyPurgeDelay;
         // Only for a copy from the log start, so that a busy log is still cleaned.
-        if (next.end < update_->target && update_->is_full &&
-            content.size() + read.records.size() >= packs.large_bytes() &&
+        if (next.end < update.target && update.is_full &&
+            content.size() + read.records.size() >= round.packs.large_bytes() &&
             !partition->purges().are_deferred(until))
             partition->purges().defer_until(until);
         auto filter = [&]() -> Result<Buffer> {
             // A restore has to know which commits are those of transactions.
             TRY(Buffer batches, remote::committed_batches(read.records.flatten(), read.aborted,
-                                                          commits_.has_value()));
-            return commits_ ? commits_->filter(batches) : batches;
+                                                          commits.has_value()));
+            return commits ? commits->filter(batches) : batches;
         };
         CO_TRY(Buffer batches, co_await run_on_worker(runtime, filter));
         content.append(std::move(batches));
@@ -332,26 +429,25 @@ Task<Result<Chain>> PartitionCopier::read_batches(const remote::PackWriter& pack
     co_return content;
 }
 
-void PartitionCopier::fit_tail(const CopyRound& round) {
-    remote::PartitionBackup& next = update_->next;
+void PartitionCopier::fit_tail(remote::PartitionBackup& next, const CopyRound& round) const {
     if (!next.tail || next.end < backups_.latest().end) next.tail = remote::LogTail();
     remote::trim_tail(*next.tail, next.end);
     remote::cut_at_missing_part(*next.tail, next.end, round.point.missing_packs);
 }
 
-Status PartitionCopier::finish(CopyRound& round) {
+Status PartitionCopier::finish(Update& update, CopyRound& round) {
     TRY(replication::Partition* const partition, leader());
-    remote::PartitionBackup& next = update_->next;
+    remote::PartitionBackup& next = update.next;
     next.last_epoch = partition->log().epoch_at(next.end - 1);
     if (next.tail) {
         next.tail->last_epoch = partition->log().epoch_at(next.tail->end - 1);
-        if (next.tail->complete_at == kNoTimestamp && next.tail->end >= update_->target)
+        if (next.tail->complete_at == kNoTimestamp && next.tail->end >= update.target)
             next.tail->complete_at = next.written;
     }
     // The copy may have got further than the state that it began with.
     next.is_held_back = is_held_back(*partition);
-    copied_ = update_->state;
-    if (update_->is_full) cleaner_at_copy_ = update_->cleaner;
+    copied_ = update.state;
+    if (update.is_full) cleaner_at_copy_ = update.cleaner;
     const remote::PartitionBackup& last = backups_.latest();
     const bool has_same_content = is_own(last, round) && next.generation == last.generation &&
                                   next.kind == last.kind && next.log_start == last.log_start &&

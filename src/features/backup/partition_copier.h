@@ -2,12 +2,16 @@
 // PartitionCopier: the backup of one partition within one leader epoch. It continues what the newest
 // restore point has, in steps of one extent, and never waits for the store. An update renews the copy or the
 // list of segments, and says where the tail begins. The tail has its own steps, which the upload quota delays.
+// A replacement is built beside a copy that is due to be made anew, or beside a backup that has no tail for a topic
+// that now needs one. The old backup goes on getting new records until the replacement has all of them too.
 //
 // Invariant: a backup ends below the one that it follows only with a later `history_start`.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <tuple>
 #include <utility>
 
@@ -26,14 +30,10 @@ using BackupKind = remote::PartitionBackup::Kind;
 struct BackupForm {
     BackupKind kind = BackupKind::none;
     bool has_tail = false;
-    /// The copy stays as it is.
-    bool is_suspended = false;
     bool operator==(const BackupForm&) const = default;
 
     /// It gets every new record.
-    [[nodiscard]] bool is_current() const {
-        return has_tail || (kind == BackupKind::batches && !is_suspended);
-    }
+    [[nodiscard]] bool is_current() const { return has_tail || kind == BackupKind::batches; }
 };
 
 BackupForm backup_form(const broker::Services& services, const replication::Partition& partition);
@@ -52,6 +52,9 @@ public:
     /// The same for the tail, which only continues an update of this leader.
     [[nodiscard]] bool needs_tail_step(const CopyRound& round) const;
     Task<Result<bool>> step_tail(CopyRound& round);
+    /// The same for a replacement. Returns its form if one is due.
+    [[nodiscard]] std::optional<BackupForm> needed_replacement(const CopyRound& round) const;
+    Task<Result<bool>> step_replacement(CopyRound& round);
     /// Renews the time of a complete backup that is older than `due`, and returns whether it has.
     bool confirm(WallTime due, const CopyRound& round);
     void add_to(remote::BackupReport& report, const CopyRound& round) const;
@@ -64,6 +67,9 @@ private:
     /// It changes with each compaction: how far the log is cleaned, and the number of purges.
     using CleanerState = std::pair<Offset, int32_t>;
 
+    /// Only `__consumer_offsets` has it.
+    using Commits = std::optional<remote::RepeatedCommits>;
+
     struct Update {
         remote::PartitionBackup next;
         LogState state;
@@ -72,9 +78,15 @@ private:
         CleanerState cleaner;
         int32_t purge_count = 0;
         bool is_full = false;
+        /// Of the objects that it has stored, which no point names yet.
+        std::set<std::string> keys{};
     };
 
-    [[nodiscard]] LogState state_of(replication::Partition& partition) const;
+    /// Whether a tail of this form would begin with less than the backup has.
+    [[nodiscard]] bool awaits_tail(const BackupForm& form) const;
+    /// That of the next update.
+    [[nodiscard]] BackupForm current_form(const replication::Partition& partition) const;
+    [[nodiscard]] LogState state_of(replication::Partition& partition, BackupForm form) const;
     [[nodiscard]] bool is_held_back(const replication::Partition& partition) const;
     static CleanerState cleaner_state(replication::Partition& partition);
     [[nodiscard]] bool has_overdue_values(replication::Partition& partition) const;
@@ -82,13 +94,18 @@ private:
                                         const CopyRound& round) const;
     [[nodiscard]] Result<replication::Partition*> leader() const;
     [[nodiscard]] bool is_own(const remote::PartitionBackup& backup, const CopyRound& round) const;
-    Status begin(const CopyRound& round);
-    void rewind(replication::Partition& partition, const CopyRound& round);
-    Task<Result<bool>> advance(CopyRound& round);
-    Task<Result<Chain>> read_segment_list();
-    Task<Result<Chain>> read_batches(const remote::PackWriter& packs);
-    void fit_tail(const CopyRound& round);
-    Status finish(CopyRound& round);
+    Result<Update> begin(const CopyRound& round, bool is_replacement);
+    void rewind(replication::Partition& partition,
+                remote::PartitionBackup& next,
+                const CopyRound& round) const;
+    Task<Result<bool>> advance_update(CopyRound& round);
+    Task<Result<bool>> advance_replacement(CopyRound& round);
+    /// Adds one extent, and returns whether the copy or the list of segments is complete.
+    Task<Result<bool>> extend(Update& update, Commits& commits, CopyRound& round);
+    Task<Result<Chain>> read_segment_list(remote::PartitionBackup& next);
+    Task<Result<Chain>> read_batches(Update& update, Commits& commits, const CopyRound& round);
+    void fit_tail(remote::PartitionBackup& next, const CopyRound& round) const;
+    Status finish(Update& update, CopyRound& round);
 
     const broker::Services& services_;
     broker::RemoteLogs& logs_;
@@ -99,7 +116,9 @@ private:
     /// When this leader last copied the whole log.
     CleanerState cleaner_at_copy_{kNoOffset, 0};
     std::optional<Update> update_;
-    std::optional<remote::RepeatedCommits> commits_;
+    Commits commits_;
+    std::optional<Update> replacement_;
+    Commits replacement_commits_;
 };
 
 }  // namespace ottla::backup

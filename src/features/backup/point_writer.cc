@@ -50,6 +50,13 @@ remote::BackupName last_point_before(const remote::BackupLoss& loss,
     return newest;
 }
 
+/// A broker that writes a report wakes the others itself.
+bool concerns_all_brokers(const remote::RestorePoint& point, const remote::RestorePoint& before) {
+    return point.metadata.key != before.metadata.key || point.barrier != before.barrier ||
+           point.purged != before.purged || point.kept_starts != before.kept_starts ||
+           point.missing_packs != before.missing_packs;
+}
+
 }  // namespace
 
 Task<Status> KnownPoints::refresh(remote::BackupStore& store) {
@@ -88,7 +95,7 @@ Task<Status> PointWriter::read_reports(WallTime earliest) {
 
 Task<Status> PointWriter::store_metadata(metadata::ImagePtr image) {
     Runtime& runtime = store_.runtime();
-    const bool is_stored = image_ && !collector_.missing_packs().contains(metadata_.key);
+    const bool is_stored = image_ && !findings_->missing_packs.contains(metadata_.key);
     if (is_stored && image_->end == image->end) co_return Status();
     const std::string password = backup_key();
     Buffer secrets;
@@ -177,7 +184,8 @@ std::vector<std::string> PointWriter::changes_since(const remote::RestorePoint& 
 }
 
 void PointWriter::add_history(remote::RestorePoint& point,
-                              const remote::RestorePoint& before) const {
+                              const remote::RestorePoint& before,
+                              const CollectorFindings& findings) const {
     const auto& points = known_.list.points;
     if (may_purge_) point.purged = remote::purged_topics(*image_);
     point.purged.insert(before.purged.begin(), before.purged.end());
@@ -186,29 +194,26 @@ void PointWriter::add_history(remote::RestorePoint& point,
                (!points.empty() &&
                 one.second.value() < points.begin()->first.time.value() - kLeftoverAgeMs);
     });
-    auto starts = collector_.log_starts(known_.list);
-    if (!starts) {
+    std::map<remote::PartitionId, Offset> starts = findings.log_starts;
+    if (findings.last_point != before.name) {
         starts = before.kept_starts;
         for (const auto& [id, backup] : before.partitions)
-            starts->emplace(id, before.kept_start(id));
+            starts.emplace(id, before.kept_start(id));
     }
-    for (const auto& [id, start] : *starts) {
+    for (const auto& [id, start] : starts) {
         if (start < point.kept_start(id) && !point.purged.contains(id.first))
             point.kept_starts.emplace(id, start);
     }
     for (const auto& [id, backup] : point.partitions) {
-        if (collector_.missing_packs().empty() || !image_->topic(id.first)) continue;
+        if (findings.missing_packs.empty() || !image_->topic(id.first)) continue;
         backup->for_each_extent([&](const remote::Extent& extent) {
-            if (collector_.missing_packs().contains(extent.key))
-                point.missing_packs.insert(extent.key);
+            if (findings.missing_packs.contains(extent.key)) point.missing_packs.insert(extent.key);
         });
     }
 }
 
 PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
-                                      metadata::ConfigValues retention,
-                                      bool is_continuous,
-                                      bool is_due) const {
+                                      DraftOptions options) const {
     Draft next;
     remote::RestorePoint& point = next.point;
     point.owner = image_->topic(remote::kMetadataTopic)->id;
@@ -221,15 +226,16 @@ PointWriter::Draft PointWriter::draft(const remote::RestorePoint& before,
     }
     next.loss = remote::merge_reports(point, *image_, reports_);
     if (!remote::can_read_tails(*image_)) remote::drop_tails(point);
-    if (!is_continuous) remote::drop_tails_of_deleted_topics(point, *image_);
-    point.retention[services_.node.id] = std::move(retention);
+    remote::drop_topics_deleted_before(point, *image_, options.deleted_before);
+    if (!options.is_continuous) remote::drop_tails_of_deleted_topics(point, *image_);
+    point.retention[services_.node.id] = std::move(options.retention);
     // A generation begins with the offsets that its restore has taken.
     const remote::RestorePoint none;
     remote::advance_barrier(point, before.name.generation == generation() ? before : none, *image_,
                             reports_, (writer_.writer + before.name.serial) | (1ULL << 63U));
-    add_history(point, before);
+    add_history(point, before, *options.findings);
     next.bytes = remote::encode_point(point);
-    if (!is_due && next.bytes == remote::encode_point(before)) next = {};
+    if (!options.is_due && next.bytes == remote::encode_point(before)) next = {};
     return next;
 }
 
@@ -252,12 +258,24 @@ Task<Status> PointWriter::hold(remote::BackupName point, remote::BackupLoss loss
     co_return Status();
 }
 
-Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Instant measured) {
+Task<Result<bool>> PointWriter::update(bool is_due,
+                                       bool may_purge,
+                                       WallTime time,
+                                       Instant measured) {
     if (std::exchange(may_purge_, may_purge) != may_purge) has_changes_ = true;
-    Runtime& runtime = store_.runtime();
-    if (runtime.now() < next_update_) co_return Status();
+    if (std::exchange(has_new_findings_, false)) has_changes_ = true;
+    if (store_.runtime().now() < next_update_) co_return false;
     CO_TRY_STATUS(co_await store_metadata(services_.metadata.image_pointer()));
-    if (!has_changes_ && !is_due) co_return Status();
+    if (!has_changes_ && !is_due) co_return false;
+    CO_TRY_STATUS(co_await points_mutex_.take(1));
+    const Result<bool> is_news = co_await write_point(is_due, time, measured);
+    points_mutex_.give_back(1);
+    if (is_news) has_changes_ = false;
+    co_return is_news;
+}
+
+Task<Result<bool>> PointWriter::write_point(bool is_due, WallTime time, Instant measured) {
+    Runtime& runtime = store_.runtime();
     CO_TRY_STATUS(co_await known_.refresh(store_));
     const remote::RestorePointPtr before =
         known_.newest ? known_.newest : std::make_shared<const remote::RestorePoint>();
@@ -270,59 +288,86 @@ Task<Status> PointWriter::update(bool is_due, bool may_purge, WallTime time, Ins
         CO_TRY(const auto loss, co_await compare_metadata(*before));
         if (loss) CO_TRY_STATUS(co_await hold(before->name, *loss));
     }
-    const bool is_continuous = remote::is_continuous(*image_, services_.metadata.settings());
-    auto make = [&, retention = remote::retention_settings(services_.metadata.settings())] {
-        return draft(*before, retention, is_continuous, is_due);
-    };
+    const Settings& settings = services_.metadata.settings();
+    // The last point before the deletion then still has half of its time.
+    const int64_t max_trash_age_ms = settings.number(setting::kOttlaBackupRetentionMs) / 2;
+    DraftOptions options{remote::retention_settings(settings),
+                         remote::is_continuous(*image_, settings), is_due,
+                         WallTime{time.value() - max_trash_age_ms}, findings_};
+    auto make = [&] { return draft(*before, std::move(options)); };
     Draft next = co_await run_on_worker(runtime, make);
     if (next.loss && continues) CO_TRY_STATUS(co_await hold(before->name, *next.loss));
-    if (!next.bytes.empty()) {
-        // A restore may have taken the store since the last check, and needs it unchanged.
-        CO_TRY(const auto owner, co_await store_.read_owner());
-        if (!owner || owner->id != next.point.owner) co_return fail(ErrorCode::would_block);
-        auto& points = known_.list.points;
-        const int64_t elapsed_ms = (runtime.now() - measured) / std::chrono::milliseconds(1);
-        next.point.name = {generation(), points.empty() ? 1 : points.rbegin()->first.serial + 1,
-                           WallTime{time.value() + elapsed_ms}, writer_.writer};
-        CHECK(!next.point.metadata.key.empty(), "a point is written after its metadata");
-        CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
-        point_records_ = records_;
-        point_secrets_ = secrets_;
-        co_await collector_.add(next.point);
-        if (next.point.purged != before->purged) has_new_purges_ = true;
-        next_update_ = std::max(next_update_, runtime.now() + pause_after(next.bytes.size()));
-        points.emplace(next.point.name, next.bytes.size());
-        known_.newest = std::make_shared<const remote::RestorePoint>(std::move(next.point));
-    }
-    has_changes_ = false;
+    if (next.bytes.empty()) co_return false;
+    // A restore may have taken the store since the last check, and needs it unchanged.
+    CO_TRY(const auto owner, co_await store_.read_owner());
+    if (!owner || owner->id != next.point.owner) co_return fail(ErrorCode::would_block);
+    auto& points = known_.list.points;
+    const int64_t elapsed_ms = (runtime.now() - measured) / std::chrono::milliseconds(1);
+    next.point.name = {generation(), points.empty() ? 1 : points.rbegin()->first.serial + 1,
+                       WallTime{time.value() + elapsed_ms}, writer_.writer};
+    CHECK(!next.point.metadata.key.empty(), "a point is written after its metadata");
+    CO_TRY_STATUS(co_await store_.write(remote::point_key(next.point.name), next.bytes));
+    point_records_ = records_;
+    point_secrets_ = secrets_;
+    if (next.point.purged != before->purged) has_new_purges_ = true;
+    next_update_ = std::max(next_update_, runtime.now() + pause_after(next.bytes.size()));
+    points.emplace(next.point.name, next.bytes.size());
+    known_.newest = std::make_shared<const remote::RestorePoint>(std::move(next.point));
+    collector_.note_written(known_.newest, records_);
+    co_return concerns_all_brokers(*known_.newest, *before);
+}
+
+Task<Status> PointWriter::collect(Duration interval,
+                                  SegmentAudit audit,
+                                  WallTime earliest,
+                                  DeletionGuard& guard) {
+    has_new_purges_ = false;
+    CollectionPass pass{reports_, {}, nullptr, std::move(audit), earliest, interval};
+    const Result<Duration> pause = co_await run_pass(std::move(pass), guard);
+    if (pause) collection_backoff_.reset();
+    // Each attempt may list all packs.
+    next_collection_ =
+        store_.runtime().now() + (pause ? *pause : (interval / 4) + collection_backoff_.next());
+    CO_TRY_STATUS(pause);
     co_return Status();
 }
 
-Task<CollectionPlan> PointWriter::plan_collection(Duration interval,
-                                                  SegmentAudit audit,
-                                                  WallTime earliest) {
-    has_new_purges_ = false;
-    next_collection_ = store_.runtime().now() + (interval / 4);
-    CollectionPlan plan{.pause = interval / 4};
-    plan.outcome = co_await known_.refresh(store_);
-    if (!plan.outcome) co_return plan;
-    has_changes_ = true;  // The next point tells the brokers what is kept and what is missing.
-    const remote::RestorePointPtr newest = known_.newest;
-    if (!newest || newest->name.writer != writer_.writer) co_return plan;
-    const Result<bool> is_complete = co_await collector_.plan(known_.list, *newest, reports_,
-                                                              std::move(audit), earliest, interval);
-    if (!is_complete) co_return CollectionPlan{std::unexpected(is_complete.error())};
-    plan.old_reports = std::exchange(old_reports_, {});
-    plan.pause = *is_complete ? interval * collector_.pace() : Duration::zero();
-    co_return plan;
+Task<Result<Duration>> PointWriter::run_pass(CollectionPass pass, DeletionGuard& guard) {
+    std::vector<std::string> old_reports = std::exchange(old_reports_, {});
+    KnownPoints current{{}, known_.newest};
+    CO_TRY_STATUS(co_await current.refresh(store_));
+    if (!current.newest || current.newest->name.writer != writer_.writer)
+        co_return pass.interval / 4;
+    pass.list = std::move(current.list);
+    pass.newest = std::move(current.newest);
+    CO_TRY(std::vector<remote::BackupName> expired,
+           co_await collector_.find_expired(std::move(pass)));
+    if (!expired.empty()) {
+        CO_TRY_STATUS(co_await guard.admit_deletion());
+        CO_TRY_STATUS(co_await points_mutex_.take(1));
+        const Status removed = co_await remove_points(expired);
+        points_mutex_.give_back(1);
+        CO_TRY_STATUS(removed);
+    }
+    CO_TRY(CollectorFindings findings, co_await collector_.plan(expired, known_.list));
+    // The next point tells the brokers what is kept and what is missing.
+    has_new_findings_ = has_new_findings_ || findings.missing_packs != findings_->missing_packs ||
+                        findings.log_starts != findings_->log_starts;
+    findings_ = std::make_shared<const CollectorFindings>(std::move(findings));
+    CO_TRY(const Duration pause, co_await collector_.delete_planned(guard));
+    if (!old_reports.empty()) CO_TRY_STATUS(co_await guard.admit_deletion());
+    CO_TRY_STATUS(co_await store_.remove(std::move(old_reports)));
+    co_return pause;
 }
 
-Task<Status> PointWriter::finish_collection(CollectionPlan plan, DeletionGuard& guard) {
-    const Status deleted = co_await collector_.delete_planned(guard);
-    CO_TRY_STATUS(plan.outcome);
-    CO_TRY_STATUS(deleted);
-    CO_TRY_STATUS(co_await store_.remove(std::move(plan.old_reports)));
-    next_collection_ = store_.runtime().now() + plan.pause;
+Task<Status> PointWriter::remove_points(std::vector<remote::BackupName>& names) {
+    CO_TRY(const remote::PointList list, co_await store_.list_points());
+    known_.list.held.insert(list.held.begin(), list.held.end());
+    std::erase_if(names, [&list](const auto& name) { return list.held.contains(name); });
+    std::vector<std::string> keys(names.size());
+    std::ranges::transform(names, keys.begin(), &remote::point_key);
+    CO_TRY_STATUS(co_await store_.remove(std::move(keys)));
+    for (const remote::BackupName& name : names) known_.list.points.erase(name);
     co_return Status();
 }
 

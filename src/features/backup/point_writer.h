@@ -7,10 +7,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/backoff.h"
 #include "features/backup/collector.h"
 #include "remote/backup/point_merge.h"
 
@@ -22,13 +24,6 @@ struct KnownPoints {
     remote::RestorePointPtr newest;
 
     Task<Status> refresh(remote::BackupStore& store);
-};
-
-struct CollectionPlan {
-    Status outcome;
-    std::vector<std::string> old_reports;
-    /// The time from the end of this pass to the next, if this pass succeeds.
-    Duration pause{};
 };
 
 class PointWriter {
@@ -48,14 +43,16 @@ public:
     Task<Status> read_reports(WallTime earliest);
     /// `is_due`: write a point even if nothing has changed. `may_purge`: it may record new purges.
     /// `time`: the cluster's time at `measured`. This node's clock may step while the store is read.
-    Task<Status> update(bool is_due, bool may_purge, WallTime time, Instant measured);
+    /// Returns whether it has written a point that idle brokers have to read.
+    Task<Result<bool>> update(bool is_due, bool may_purge, WallTime time, Instant measured);
     [[nodiscard]] bool is_collection_due() const {
         return !has_changes_ && (has_new_purges_ || store_.runtime().now() >= next_collection_);
     }
-    /// The first phase of a pass (collector.h). The next pass is due `interval` after a complete one.
-    Task<CollectionPlan> plan_collection(Duration interval, SegmentAudit audit, WallTime earliest);
-    /// The second phase, which may overlap with `read_reports` and `update`. Returns the errors of both.
-    Task<Status> finish_collection(CollectionPlan plan, DeletionGuard& guard);
+    /// A pass of the collector, beside the other calls. The next one is due `interval` after a complete one.
+    Task<Status> collect(Duration interval,
+                         SegmentAudit audit,
+                         WallTime earliest,
+                         DeletionGuard& guard);
 
 private:
     struct Draft {
@@ -65,16 +62,29 @@ private:
         Buffer bytes;
     };
 
+    /// What a draft needs of this shard's state.
+    struct DraftOptions {
+        metadata::ConfigValues retention;
+        bool is_continuous = false;
+        bool is_due = false;
+        /// Topics that were deleted up to this time leave the points.
+        WallTime deleted_before;
+        std::shared_ptr<const CollectorFindings> findings;
+    };
+
+    Task<Result<bool>> write_point(bool is_due, WallTime time, Instant measured);
+    Task<Result<Duration>> run_pass(CollectionPass pass, DeletionGuard& guard);
+    /// Leaves out those that are held by now.
+    Task<Status> remove_points(std::vector<remote::BackupName>& names);
     Task<Status> store_metadata(metadata::ImagePtr image);
     Task<Result<std::optional<remote::BackupLoss>>> compare_metadata(
         const remote::RestorePoint& before);
-    [[nodiscard]] Draft draft(const remote::RestorePoint& before,
-                              metadata::ConfigValues retention,
-                              bool is_continuous,
-                              bool is_due) const;
+    [[nodiscard]] Draft draft(const remote::RestorePoint& before, DraftOptions options) const;
+    void add_history(remote::RestorePoint& point,
+                     const remote::RestorePoint& before,
+                     const CollectorFindings& findings) const;
     [[nodiscard]] std::string backup_key() const;
     [[nodiscard]] std::vector<std::string> changes_since(const remote::RestorePoint& before) const;
-    void add_history(remote::RestorePoint& point, const remote::RestorePoint& before) const;
     Task<Status> hold(remote::BackupName point, remote::BackupLoss loss);
 
     const broker::Services& services_;
@@ -82,6 +92,11 @@ private:
     KnownPoints& known_;
     const remote::BackupName writer_;
     Collector collector_;
+    std::shared_ptr<const CollectorFindings> findings_ = std::make_shared<CollectorFindings>();
+    bool has_new_findings_ = false;
+    /// No point expires while a point is written, which may hold an earlier one.
+    Budget points_mutex_{store_.runtime(), 1};
+    Backoff collection_backoff_{store_.runtime(), kStoreBackoff};
     Reports reports_;
     std::vector<std::string> old_reports_;
     /// The metadata as it was last stored, and the hash of its records.

@@ -74,7 +74,8 @@ Result<replication::Partition*> LedPartition::find() const {
 
 Task<Result<bool>> copy_to_tail(LedPartition leader,
                                 remote::PartitionBackup& backup,
-                                CopyRound& round) {
+                                CopyRound& round,
+                                std::set<std::string>& keys) {
     CHECK(backup.tail.has_value(), "the backup has a tail");
     Runtime& runtime = leader.services.ports.runtime;
     remote::LogTail& tail = *backup.tail;
@@ -82,7 +83,7 @@ Task<Result<bool>> copy_to_tail(LedPartition leader,
     CO_TRY(replication::Partition * partition, leader.find());
     const WallTime now = runtime.wall_time();
     const Offset target = partition->log().last_stable_offset();
-    const size_t max_bytes = round.has_quota ? packs.large_bytes() : 2 * packs.pack_bytes();
+    const size_t max_bytes = round.step_bytes;
     remote::TailStep step = remote::next_tail_step(
         backup, remote::has_stale_extents(backup, round.point), packs.large_bytes());
     TailRange range{step.from, tail.end, target, std::min(step.max_bytes, max_bytes)};
@@ -101,15 +102,19 @@ Task<Result<bool>> copy_to_tail(LedPartition leader,
     CO_TRY(partition, leader.find());
     const Uuid topic = partition->topic_id();
     remote::Extent extent;
-    if (!batches.bytes.empty())
+    if (!batches.bytes.empty()) {
         extent = packs.add(topic, batches.bytes.flatten(), backup.generation, now);
+        keys.insert(extent.key);
+    }
     extent.hash = hash;
     extent.end = batches.end;
     round.uncharged_bytes += extent.size;
     remote::extend_tail(tail, step, std::move(extent));
-    while (const std::optional<Buffer> list = remote::next_list(tail))
+    while (const std::optional<Buffer> list = remote::next_list(tail)) {
         remote::replace_by_list(tail, *list,
                                 packs.add_object(topic, *list, backup.generation, now));
+        keys.insert(tail.parts.back().extent.key);
+    }
     tail.last_epoch = partition->log().epoch_at(tail.end - 1);
     const bool is_complete = tail.end >= target || batches.bytes.size() < range.max_bytes;
     if (is_complete) tail.complete_at = now;

@@ -5,6 +5,9 @@
 // Invariant: the tail gets only records below the last stable offset, and does not get shorter.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "features/backup/copy_round.h"
 #include "replication/partition.h"
 #include "shard/placement.h"
@@ -23,9 +26,10 @@ struct LedPartition {
 };
 
 /// `backup` has a tail. Returns whether that has reached the last stable offset. would_block: the local log no
-/// longer has the next records, so the backup's `end` has to move first.
+/// longer has the next records, so the backup's `end` has to move first. `keys` gets those of the new objects.
 Task<Result<bool>> copy_to_tail(LedPartition leader,
                                 remote::PartitionBackup& backup,
-                                CopyRound& round);
+                                CopyRound& round,
+                                std::set<std::string>& keys);
 
 }  // namespace ottla::backup

@@ -151,6 +151,10 @@ Task<Status> BackupStore::write(std::string key, Buffer bytes) {
     co_return co_await with_retries(bytes.size(), call);
 }
 
+Task<Status> BackupStore::wake_brokers() {
+    return write(kWakeKey, Buffer::copy_of(std::to_string(runtime_.random()) + '\n'));
+}
+
 Task<Status> BackupStore::remove(std::vector<std::string> keys) {
     for (std::span<const std::string> rest = keys; !rest.empty();) {
         const auto some = rest.first(std::min(rest.size(), kMaxKeysPerRemove));

@@ -37,6 +37,8 @@ public:
     /// Adds it to `lists`, also if it is missing or corrupt.
     Task<Status> read_part_list(TailPart list, PartLists& lists);
     Task<Status> write(std::string key, Buffer bytes);
+    /// Has the brokers look at the store's owner, their roll call and the points, also if they are idle.
+    Task<Status> wake_brokers();
     Task<Status> remove(std::vector<std::string> keys);
 
 private:

@@ -20,7 +20,7 @@ struct Coverage {
     /// The setting that keeps its records out, or of a tiered topic those behind its remote segments.
     /// Empty if nothing does.
     std::string_view excluded_by;
-    /// By a setting of the topic itself. Then the backup also drops the copy that it has.
+    /// By a setting of the topic itself.
     bool is_opted_out = false;
 
     [[nodiscard]] bool is_copied() const { return topic != Topic::rebuilt && excluded_by.empty(); }

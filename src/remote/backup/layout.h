@@ -7,8 +7,9 @@
 //   reports/<name>.report      what a broker has stored, for the next point
 //   packs/<name>.<suffix>      what the points consist of: `metadata`, `shared`, or a topic id
 //   processes/...              who runs as each broker (roll_call.h)
+//   wake                       changes when idle brokers have to list the store again
 //
-// No name is used twice, so a late write harms nothing, without conditional writes. Version 0.3 wrote heads
+// No other name is used twice, so a late write harms nothing, without conditional writes. Version 0.3 wrote heads
 // and parts under metadata/ and partitions/ instead, of which the highest head in each folder counts.
 #pragma once
 
@@ -29,6 +30,7 @@ inline constexpr const char* kPointsFolder = ".ottla/points/";
 inline constexpr const char* kReportsFolder = ".ottla/reports/";
 inline constexpr const char* kPacksFolder = ".ottla/packs/";
 inline constexpr const char* kProcessesFolder = ".ottla/processes/";
+inline constexpr const char* kWakeKey = ".ottla/wake";
 inline constexpr std::string_view kSharedPack = "shared";
 inline constexpr const char* kClusterBackupFolder = ".ottla/metadata/";
 inline constexpr const char* kPartitionsFolder = ".ottla/partitions/";

@@ -10,7 +10,7 @@
 
 namespace ottla::remote {
 
-size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes) {
+size_t unmerged_extents(std::span<const Extent> extents, size_t large_bytes) {
     constexpr size_t kFanout = 4;
     size_t kept = extents.size();
     uint64_t behind = 0;
@@ -28,8 +28,14 @@ bool is_past_compaction_lag(const PartitionBackup& copy, int64_t max_lag_ms, Wal
     return now.value() - written.value() >= max_lag_ms;
 }
 
-void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now) {
+bool is_oversized(const PartitionBackup& copy, uint64_t log_bytes, size_t large_bytes) {
     constexpr size_t kSpareExtents = 64;
+    const uint64_t bytes = copy.content_bytes();
+    return bytes > 2 * log_bytes ||
+           copy.extents.size() > kSpareExtents + (kSpareExtents * bytes / large_bytes);
+}
+
+void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now) {
     std::vector<Extent>& extents = copy.extents;
     CHECK(log.is_known_intact.size() == extents.size() + 1, "the log was compared with this copy");
     // The cleaner first saw a tombstone behind that end after `written`. The factor allows for the clocks of two leaders.
@@ -37,14 +43,12 @@ void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes
         return log.is_known_intact[index] ||
                now.value() - written.value() < log.delete_retention_ms / 2;
     };
-    const uint64_t bytes = copy.content_bytes();
-    const bool can_extend =
-        copy.end > log.start && copy.end <= log.end && copy.last_epoch == log.epoch_at_copy_end &&
-        bytes <= 2 * log.bytes &&
-        extents.size() <= kSpareExtents + (kSpareExtents * bytes / large_bytes) &&
-        has_tombstones(extents.size(), copy.written);
+    const bool can_extend = copy.end > log.start && copy.end <= log.end &&
+                            copy.last_epoch == log.epoch_at_copy_end &&
+                            has_tombstones(extents.size(), copy.written);
     size_t kept = can_extend ? extents.size() : 0;
-    if (can_extend && copy.end < log.end) kept = unmerged_extents(extents, large_bytes);
+    if (kept > 0 && copy.end < log.end)
+        kept = 1 + unmerged_extents(std::span(extents).subspan(1), large_bytes);
     while (kept > 0 && kept < extents.size() &&
            !has_tombstones(kept - 1, extents[kept - 1].written))
         ++kept;

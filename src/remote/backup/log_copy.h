@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "remote/backup/heads.h"
@@ -15,7 +16,6 @@ namespace ottla::remote {
 struct CopiedLog {
     Offset start;
     Offset end;
-    uint64_t bytes = 0;
     LeaderEpoch epoch_at_copy_end = kNoLeaderEpoch;  ///< of the copy's last offset
     /// Whether the replica knows that it has purged no tombstone behind each extent, and last behind the copy.
     std::vector<bool> is_known_intact;
@@ -24,11 +24,14 @@ struct CopiedLog {
 
 /// For a copy that may have values which compaction has removed since: whether it is due to be made anew.
 bool is_past_compaction_lag(const PartitionBackup& copy, int64_t max_lag_ms, WallTime now);
+/// The same for a copy of a log that compaction has shrunk.
+bool is_oversized(const PartitionBackup& copy, uint64_t log_bytes, size_t large_bytes);
 
 /// How many extents stay when the small ones at the end are written again as one. That keeps their number
 /// logarithmic, and writes each byte a few times.
-size_t unmerged_extents(const std::vector<Extent>& extents, size_t large_bytes);
-/// Cuts the copy back to where it continues, which may be the log start.
+size_t unmerged_extents(std::span<const Extent> extents, size_t large_bytes);
+/// Cuts the copy back to where it continues, which is the log start if it cannot be extended. Otherwise the first
+/// extent stays, so that a merge can be told from a new copy.
 void rewind_copy(PartitionBackup& copy, const CopiedLog& log, size_t large_bytes, WallTime now);
 
 /// The committed data of a read_committed read, as batches without a producer. So a copy needs no markers, which

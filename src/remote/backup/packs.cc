@@ -15,7 +15,7 @@ namespace ottla::remote {
 namespace {
 
 constexpr size_t kMaxExtentsPerPack = 1024;
-constexpr size_t kMaxPackIndexBytes = (kMaxExtentsPerPack + 1) * (sizeof(Uuid) + sizeof(uint32_t));
+constexpr size_t kMaxPackIndexBytes = (kMaxExtentsPerPack + 1) * kPackIndexEntryBytes;
 
 Buffer with_pack_index(Chain bytes, const PackIndex& index) {
     uint32_t crc = 0;
@@ -81,29 +81,28 @@ Extent PackWriter::add(const Uuid& topic, Buffer bytes, uint32_t generation, Wal
     extent.position = static_cast<uint32_t>(shared_.bytes.size());
     shared_.index.emplace_back(topic, extent.size);
     shared_.bytes.append(std::move(bytes));
-    if (shared_.bytes.size() >= pack_bytes_ || shared_.index.size() == kMaxExtentsPerPack)
-        sealed_.push_back(std::exchange(shared_, {}));
+    if (shared_.bytes.size() >= pack_bytes_ || shared_.index.size() == kMaxExtentsPerPack) seal();
     return extent;
 }
 
-Task<Status> PackWriter::write(BackupStore& store, Pack& pack) {
+void PackWriter::seal() {
+    if (!shared_.key.empty()) sealed_.push_back(std::exchange(shared_, {}));
+}
+
+Task<Status> PackWriter::flush(BackupStore& store) {
+    seal();
+    std::vector<Pack> packs = take_sealed();
+    auto write = [&](size_t i) { return write_pack(store, packs[i]); };
+    co_return co_await fan_out(store.runtime(), packs.size(), kParallelWrites, write);
+}
+
+Task<Status> write_pack(BackupStore& store, Pack& pack) {
     auto encode = [&pack] {
         return pack.index.empty() ? pack.bytes.flatten() : with_pack_index(pack.bytes, pack.index);
     };
     const Buffer bytes = co_await run_on_worker(store.runtime(), encode, !pack.index.empty());
     pack = {pack.key, bytes, {}};
-    CO_TRY_STATUS(co_await store.write(pack.key, bytes));
-    pack = {};
-    co_return Status();
-}
-
-Task<Status> PackWriter::flush(BackupStore& store) {
-    if (!shared_.key.empty()) sealed_.push_back(std::exchange(shared_, {}));
-    auto write_one = [&](size_t i) { return write(store, sealed_[i]); };
-    const Status written =
-        co_await fan_out(store.runtime(), sealed_.size(), kParallelWrites, write_one);
-    std::erase_if(sealed_, [](const Pack& pack) { return pack.key.empty(); });
-    co_return written;
+    co_return co_await store.write(pack.key, bytes);
 }
 
 Result<std::pair<PackIndex, uint32_t>> decode_pack_index(const Buffer& tail) {

@@ -19,7 +19,20 @@ namespace ottla::remote {
 /// The topic and the size of each extent.
 using PackIndex = std::vector<std::pair<Uuid, uint32_t>>;
 
-/// Invariant: an extent is stored once a later `flush` has succeeded. No report names it before.
+/// What a shared pack has besides its extents.
+inline constexpr size_t kEmptyPackBytes = 18;
+inline constexpr size_t kPackIndexEntryBytes = sizeof(Uuid) + sizeof(uint32_t);
+
+struct Pack {
+    std::string key;
+    Chain bytes;
+    /// Empty unless the pack is shared, and `bytes` lacks its index.
+    PackIndex index;
+};
+/// After an error, the same pack can be written again.
+Task<Status> write_pack(BackupStore& store, Pack& pack);
+
+/// Invariant: an extent is stored once its pack is written. No report names it before.
 class PackWriter {
 public:
     PackWriter(uint64_t writer, size_t pack_bytes)
@@ -37,19 +50,15 @@ public:
     Extent add(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now);
     /// The same as an object of its own, whatever its size.
     Extent add_object(const Uuid& topic, Buffer bytes, uint32_t generation, WallTime now);
-    /// After an error, the next call writes what is left.
+    [[nodiscard]] bool has_sealed() const { return !sealed_.empty(); }
+    /// No further extent goes into the current shared pack.
+    void seal();
+    std::vector<Pack> take_sealed() { return std::exchange(sealed_, {}); }
+    /// Writes all packs. They are lost after an error.
     Task<Status> flush(BackupStore& store);
 
 private:
     static constexpr size_t kParallelWrites = 3;
-
-    struct Pack {
-        std::string key;
-        Chain bytes;
-        PackIndex index;
-    };
-
-    static Task<Status> write(BackupStore& store, Pack& pack);
 
     BackupName last_;
     const size_t pack_bytes_;

@@ -11,6 +11,7 @@ namespace ottla::remote {
 namespace {
 
 constexpr size_t kUnthinnedPoints = 120;
+constexpr int64_t kMaxErasureDelayMs = 86'400'000;
 
 /// The slots are aligned powers of two, so the last point of a slot is that of the narrower slots too.
 bool shares_time_slot(const BackupName& point, const BackupName& next, WallTime now) {
@@ -48,28 +49,57 @@ void PointHistory::set_missing_segments(const MissingSegments& missing) {
     missing_segments_ = missing;
 }
 
-void PointHistory::add_extent(const Extent& extent, const BackupName& point) {
+void PointHistory::add_extent(const Extent& extent, const BackupName& point, SharedExtent use) {
     widen(objects_, extent.key, point);
     if (key_suffix(extent.key) != kSharedPack) return;
-    Uses& uses = shared_packs_[extent.key];
-    auto at = std::ranges::lower_bound(uses, std::pair(extent.position, 0U));
-    if (at == uses.end() || at->first != extent.position) at = uses.emplace(at, extent.position, 0);
-    at->second = std::max(at->second, short_serial(point.serial));
+    SharedPack& pack = shared_packs_[extent.key];
+    use.position = extent.position;
+    auto at = std::ranges::lower_bound(pack.extents, use.position, {}, &SharedExtent::position);
+    if (at == pack.extents.end() || at->position != use.position) {
+        at = pack.extents.insert(at, use);
+        pack.known_bytes += extent.size + kPackIndexEntryBytes;
+    }
+    at->serial = std::max(at->serial, short_serial(point.serial));
 }
 
-void PointHistory::add(const RestorePoint& point) {
-    points_[point.name] = first_needed(missing_segments_, point) == missing_segments_.end()
-                              ? State::has_segments
-                              : State::lacks_segments;
-    widen(objects_, point.metadata.key, point.name);
-    for (const auto* backups : {&point.partitions, &point.safe_offsets, &point.awaited_offsets}) {
+void PointHistory::add_backup(const PartitionId& id,
+                              const PartitionBackup& backup,
+                              const BackupName& point) {
+    SharedExtent use{.partition = removals_.number_of(id), .from = Offset{0}};
+    const auto add_next = [&](const Extent& extent) {
+        add_extent(extent, point, use);
+        use.from = extent.end;
+    };
+    std::ranges::for_each(backup.extents, add_next);
+    if (backup.tail) {
+        use.from = backup.tail->start;
+        std::ranges::for_each(backup.tail->parts, add_next, &TailPart::extent);
+        std::ranges::for_each(backup.tail->recent, add_next);
+    }
+    for (const TailRoot& root : list_roots(backup)) widen(roots_, root, point);
+    if (backup.kind == PartitionBackup::Kind::segments)
+        widen(log_starts_, std::pair(id, backup.log_start), point);
+}
+
+bool PointHistory::add(RestorePointPtr point, TopicPoliciesPtr topics) {
+    if (removals_.newest() && removals_.newest()->name >= point->name) {
+        PointHistory empty;
+        empty.missing_segments_ = std::move(missing_segments_);
+        *this = std::move(empty);
+        return false;
+    }
+    removals_.add(point, std::move(topics));
+    points_[point->name] = first_needed(missing_segments_, *point) == missing_segments_.end()
+                               ? State::has_segments
+                               : State::lacks_segments;
+    widen(objects_, point->metadata.key, point->name);
+    for (const auto* backups :
+         {&point->partitions, &point->safe_offsets, &point->awaited_offsets}) {
         for (const auto& [id, backup] : *backups) {
-            backup->for_each_extent([&](const Extent& extent) { add_extent(extent, point.name); });
-            for (const TailRoot& root : list_roots(*backup)) widen(roots_, root, point.name);
-            if (backup->kind == PartitionBackup::Kind::segments)
-                widen(log_starts_, std::pair(id, backup->log_start), point.name);
+            if (!removals_.is_in_trash(id)) add_backup(id, *backup, point->name);
         }
     }
+    return true;
 }
 
 void PointHistory::add_corrupt(const BackupName& name) { points_[name] = State::corrupt; }
@@ -84,6 +114,10 @@ void PointHistory::keep_only(const PointList& list) {
     std::erase_if(log_starts_, is_unused);
     std::erase_if(roots_, is_unused);
     std::erase_if(shared_packs_, [this](const auto& one) { return !names(one.first); });
+    // A held point may be far older than the others.
+    const auto oldest = std::ranges::find_if(
+        points_, [&list](const auto& one) { return !list.held.contains(one.first); });
+    if (oldest != points_.end()) removals_.forget_before(oldest->first);
 }
 
 std::vector<TailRoot> PointHistory::roots() const {
@@ -105,10 +139,40 @@ std::optional<std::vector<uint32_t>> PointHistory::used_positions(const std::str
         if (held >= span.first) oldest = std::min(oldest, held.serial);
     }
     std::vector<uint32_t> positions;
-    for (const auto& [position, last] : uses->second) {
-        if (last >= short_serial(oldest)) positions.push_back(position);
+    for (const SharedExtent& extent : uses->second.extents) {
+        if (extent.serial >= short_serial(oldest)) positions.push_back(extent.position);
     }
     return positions;
+}
+
+bool PointHistory::is_erasure_due(const ObjectInfo& pack,
+                                  const std::vector<uint32_t>& kept,
+                                  uint64_t oldest,
+                                  WallTime now) {
+    SharedPack& known = shared_packs_.at(pack.key);
+    known.is_known = known.is_known || known.known_bytes == pack.size;
+    if (!known.is_known) return true;
+    const uint64_t first = objects_.at(pack.key).first.serial;
+    for (const SharedExtent& extent : known.extents) {
+        if (std::ranges::binary_search(kept, extent.position)) continue;
+        if (!known.has_replaced_since) known.has_replaced_since = now;
+        if (now.value() - known.has_replaced_since->value() >= kMaxErasureDelayMs ||
+            removals_.has_removed(extent.partition, extent.from, first, oldest))
+            return true;
+    }
+    return false;
+}
+
+void PointHistory::note_erasure(const std::string& key, const std::vector<uint32_t>& kept) {
+    const auto found = shared_packs_.find(key);
+    if (found == shared_packs_.end()) return;
+    SharedPack& pack = found->second;
+    std::erase_if(pack.extents, [&kept](const SharedExtent& extent) {
+        return !std::ranges::binary_search(kept, extent.position);
+    });
+    // A report may name others.
+    pack.is_known = std::ranges::includes(pack.extents, kept, {}, &SharedExtent::position);
+    pack.has_replaced_since.reset();
 }
 
 std::map<PartitionId, Offset> PointHistory::log_starts() const {
@@ -132,6 +196,10 @@ std::vector<BackupName> PointHistory::expired(const PointList& list,
                                               int64_t retention_ms,
                                               WallTime now) const {
     std::vector<BackupName> names;
+    std::set<BackupName> thinned;
+    std::set<BackupName> staying;
+    std::set<BackupName> pinned = removals_.needed_for_undelete();
+    pinned.insert(list.held.begin(), list.held.end());
     std::optional<BackupName> next_whole;
     std::optional<BackupName> next_with_packs;
     size_t newer = 0;
@@ -144,15 +212,21 @@ std::vector<BackupName> PointHistory::expired(const PointList& list,
         const bool is_thinned =
             newer > kUnthinnedPoints && next && shares_time_slot(name, *next, now);
         const bool is_old = next && now.value() - next->time.value() >= retention_ms;
-        if ((is_thinned || is_old) && !list.held.contains(name)) names.push_back(name);
+        const bool stays = pinned.contains(name) || (!is_old && !is_thinned);
+        if (!stays && is_old) names.push_back(name);
+        if (!stays && !is_old) thinned.insert(name);
         const auto is_named = [&](const std::string& key) {
             const Span& span = objects_.at(key);
             return span.first <= name && name <= span.last;
         };
         if (state == State::corrupt || std::ranges::any_of(missing, is_named)) continue;
         next_with_packs = name;
+        if (stays && !list.held.contains(name)) staying.insert(name);
         if (state == State::has_segments) next_whole = name;
     }
+    removals_.protect(thinned, std::move(staying));
+    names.insert(names.end(), thinned.begin(), thinned.end());
+    std::ranges::sort(names);
     return names;
 }
 

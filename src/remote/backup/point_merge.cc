@@ -122,6 +122,16 @@ std::optional<BackupLoss> merge_reports(RestorePoint& point,
     return loss;
 }
 
+void drop_topics_deleted_before(RestorePoint& point,
+                                const metadata::MetadataImage& image,
+                                WallTime time) {
+    std::erase_if(point.partitions, [&](const auto& one) {
+        if (image.topic(one.first.first)) return false;
+        const auto deleted = metadata::TrashEntry(image, one.first.first).deleted();
+        return deleted && deleted->deleted_at <= time;
+    });
+}
+
 void drop_tails(RestorePoint& point) {
     for (auto& [id, backup] : point.partitions) drop_tail(backup);
 }

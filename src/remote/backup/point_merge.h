@@ -33,6 +33,10 @@ std::map<Uuid, WallTime> purged_topics(const metadata::MetadataImage& image);
 std::optional<BackupLoss> merge_reports(RestorePoint& point,
                                         const metadata::MetadataImage& image,
                                         const std::map<uint64_t, BackupReport>& reports);
+/// A point has the backup of a topic in the trash only so that an undelete need not upload it again.
+void drop_topics_deleted_before(RestorePoint& point,
+                                const metadata::MetadataImage& image,
+                                WallTime time);
 /// Leaves the partitions with what format 1 has.
 void drop_tails(RestorePoint& point);
 /// When the continuous backup ends, each leader reports its partitions without a tail. A topic in the trash has no leader.

@@ -14,10 +14,16 @@ namespace {
 
 constexpr uint64_t kSilentRounds = 3;
 constexpr uint64_t kMaxRollCallIntervalMs = 60'000;
+/// Versions up to 0.5 list in every round, and have no longer interval than this.
+constexpr uint64_t kMaxRoundMs = 5000;
 /// The last write of a dead process may arrive late.
 constexpr uint64_t kChangesOfLiveProcess = 2;
 
 }  // namespace
+
+uint64_t ProcessMark::round_ms() const {
+    return interval_ms > kMaxRoundMs ? interval_ms / kRoundsPerListing : interval_ms;
+}
 
 std::string ProcessMark::name() const {
     return fmt::format("{}-{}-{}-{}-{}", order, process, place, interval_ms, beat);
@@ -37,7 +43,7 @@ std::optional<ProcessMark> ProcessMark::parse(std::string_view name) {
 }
 
 bool RollCall::is_dead(const Other& other) const {
-    return other.silent_ms >= kSilentRounds * std::max(own_.interval_ms, other.mark.interval_ms);
+    return other.silent_ms >= kSilentRounds * std::max(own_.round_ms(), other.mark.round_ms());
 }
 
 void RollCall::follow_others(const std::vector<ProcessMark>& marks, bool is_visible) {
@@ -50,7 +56,7 @@ void RollCall::follow_others(const std::vector<ProcessMark>& marks, bool is_visi
     std::erase_if(others_, [&](const auto& one) {
         return is_dead(one.second) && !latest.contains(one.first);
     });
-    for (auto& [process, other] : others_) other.silent_ms += is_visible ? own_.interval_ms : 0;
+    for (auto& [process, other] : others_) other.silent_ms += is_visible ? own_.round_ms() : 0;
     for (const auto& [process, mark] : latest) {
         Other& other = others_.try_emplace(process, mark).first->second;
         if (mark.beat > other.mark.beat) other = {mark, other.changes + 1, 0};
@@ -74,8 +80,8 @@ RollCall::Standing RollCall::judge() const {
     return must_wait ? Standing::waiting : standing;
 }
 
-RollCall::Actions RollCall::on_listing(const std::vector<ProcessMark>& marks,
-                                       uint64_t interval_ms) {
+RollCall::Actions RollCall::on_listing(const std::vector<ProcessMark>& marks, uint64_t round_ms) {
+    const uint64_t interval_ms = ProcessMark::kRoundsPerListing * round_ms;
     if (own_.order == 0) {
         own_.order = 1;
         for (const ProcessMark& mark : marks) {

@@ -10,7 +10,7 @@ import unittest
 
 import mirrors
 import old_release
-from harness import OTTLA, Broker, cli, run
+from harness import OTTLA, Broker, cli, free_port, run
 from local_cluster import ask, states, wait_until
 from tiered import (
     CONTINUOUS,
@@ -95,6 +95,20 @@ class Backup(BackupCase):
         self.write(node, 1)
         after = listed()
         self.assertEqual((after[time], after[max(after)]), (offsets, offsets + 2))
+
+    @unittest.skipUnless(old_release.is_at_least("0.5.0"), "it needs a restore that calls through the store")
+    def test_each_restore_finds_a_running_owner_of_the_other_version(self):
+        for owner, restorer in ((OTTLA, OLD), (OLD, OTTLA)):
+            store = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            settings = (*FAST, f"ottla.remote.storage={store}")
+            # Nothing listens at the address that it advertises.
+            live = Broker(*settings, f"advertised.listeners=PLAINTEXT://127.0.0.1:{free_port()}")
+            self.enterContext(use(live, owner))
+            # An idle cluster writes a point every five seconds.
+            wait_until(lambda store=store: len(list(store.glob(".ottla/points/*.point"))) > 2)
+            words = Broker(*settings, directory=self.enterContext(tempfile.TemporaryDirectory())).command()
+            done = run(restorer, "restore", *words[words.index("start") + 1 :], check=False)
+            self.assertIn(b"has responded through the store", done.stderr)
 
 
 @unittest.skipUnless(old_release.RELEASE == "0.4.0", "it follows the steps for going back to 0.4.0")

@@ -20,7 +20,7 @@ TEST(LogCopy, IsMadeAnewWhenItCannotBeExtendedSafely) {
                              .end = Offset{10},
                              .last_epoch = LeaderEpoch{2},
                              .extents = {{.size = 1000}}};
-        CopiedLog log{Offset{0}, Offset{20}, 1000, LeaderEpoch{2}, {false, false}, 5000};
+        CopiedLog log{Offset{0}, Offset{20}, LeaderEpoch{2}, {false, false}, 5000};
         change(log);
         rewind_copy(copy, log, 1000, WallTime{now});
         EXPECT_EQ(copy.end, copy.extents.empty() ? log.start : Offset{10});
@@ -32,7 +32,8 @@ TEST(LogCopy, IsMadeAnewWhenItCannotBeExtendedSafely) {
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.epoch_at_copy_end = LeaderEpoch{3}; }));
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.end = Offset{9}; }));
     EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.start = Offset{11}; }));
-    EXPECT_FALSE(extends(1, [](CopiedLog& log) { log.bytes = 499; }));
+    EXPECT_FALSE(is_oversized({.extents = {{.size = 1000}}}, 500, 1000));
+    EXPECT_TRUE(is_oversized({.extents = {{.size = 1000}}}, 499, 1000));
 }
 
 TEST(LogCopy, HasOnlyCommittedBatchesAndNoProducers) {
@@ -63,10 +64,9 @@ TEST(LogCopy, HasFewExtentsAndWritesEachByteAFewTimes) {
     int64_t written = 0;
     constexpr int64_t kBytes = 3'000'000;
     for (Offset end{1000}; end <= Offset{kBytes}; end = end + 1000) {
-        rewind_copy(
-            copy,
-            {Offset{0}, end, kBytes, kNoLeaderEpoch, std::vector(copy.extents.size() + 1, true), 0},
-            1U << 20U, WallTime{0});
+        rewind_copy(copy,
+                    {Offset{0}, end, kNoLeaderEpoch, std::vector(copy.extents.size() + 1, true), 0},
+                    1U << 20U, WallTime{0});
         written += end - copy.end;
         copy.extents.push_back({.size = static_cast<uint32_t>(end - copy.end), .end = end});
         copy.end = end;
@@ -79,8 +79,7 @@ TEST(LogCopy, MergesNoExtentWhoseTombstonesMayBeGone) {
     PartitionBackup copy{.end = Offset{7}, .extents = {{.size = 1000, .end = Offset{1}}}};
     for (int64_t end = 2; end <= 7; ++end) copy.extents.push_back({.size = 1, .end = Offset{end}});
     const std::vector is_intact{false, false, false, true, true, true, true, true};
-    rewind_copy(copy, {Offset{0}, Offset{9}, 1000, kNoLeaderEpoch, is_intact, 0}, 1000,
-                WallTime{1});
+    rewind_copy(copy, {Offset{0}, Offset{9}, kNoLeaderEpoch, is_intact, 0}, 1000, WallTime{1});
     EXPECT_EQ(copy.end, Offset{4});
 }
 
@@ -94,7 +93,7 @@ public:
         point.metadata.key = pack_key(point.name, "metadata");
         point.partitions[{}] = std::make_shared<const PartitionBackup>(
             PartitionBackup{.kind = PartitionBackup::Kind::segments, .end = Offset{time}});
-        history.add(point);
+        history.add(std::make_shared<const RestorePoint>(point), nullptr);
         list.points[point.name] = 1;
         if (are_damaged) missing.insert(point.metadata.key);
         for (const BackupName& name : history.expired(list, missing, retention_ms, WallTime{time}))
@@ -188,6 +187,12 @@ TEST_F(RollCallTest, ACloneNeverWritesEvenWhileTheOriginalRestarts) {
     EXPECT_EQ(restarted.standing(), first_of_two);
     run({&restarted}, 4);
     EXPECT_EQ(restarted.standing(), alone);
+}
+
+TEST(ProcessMark, OfAProcessThatCanBeWokenHasShorterRounds) {
+    EXPECT_EQ(ProcessMark{.interval_ms = 5000}.round_ms(), 5000U) << "that of version 0.5";
+    for (const uint64_t round_ms : {1000U, 5000U})
+        EXPECT_EQ(RollCall(1, 1).on_listing({}, round_ms).write->round_ms(), round_ms);
 }
 
 TEST_F(RollCallTest, SilenceCountsOnlyWhileItsOwnMarkIsStored) {

@@ -149,7 +149,7 @@ TEST(PointHistory, KnowsWhichExtentsOfASharedPackAreStillNamed) {
         for (uint32_t position = serial; position <= 3; ++position)
             backup.extents.push_back({.key = key, .position = position});
         point.partitions[{}] = std::make_shared<const PartitionBackup>(backup);
-        history.add(point);
+        history.add(std::make_shared<const RestorePoint>(point), nullptr);
         list.points[point.name] = 1;
     }
     EXPECT_EQ(history.used_positions(key, list, 0), std::nullopt);
