@@ -212,6 +212,13 @@ class NothingLeftOut(Views):
         expect(self.row("user bob, client id gone")).to_contain_text("producer_byte_rate 100 KiB/s")
         self.see("default user", "address 192.0.2.7")
         self.screenshots("quotas")
+        self.row("client id gone").get_by_role("button", name="Edit").click()
+        self.fill({"Consumed bytes per second": "100 KiB/s"}, "Preview", "none → 100 KiB/s")
+        self.confirm("Save")
+        self.row("client id gone").get_by_role("button", name="Remove").click()
+        self.see("100 KiB/s → none", within="dialog")
+        self.confirm("Remove")
+        expect(self.row("client id gone")).to_have_count(0)
 
 
 class OldData(Views):
@@ -394,4 +401,9 @@ class Reach(Views):
         cli(self.node, "config", "alter", "topic", "orders", "--set", "retention.ms=7200000")
         expect(self.row("7200000")).to_have_count(1)
         page.keyboard.press("Escape")
+        expect(edit).to_be_focused()
+        activate(edit)
+        self.fill({"Value": "3 days"}, "Preview")
+        self.confirm("Save")
+        expect(self.row("259200000 3 days")).to_have_count(1)
         expect(edit).to_be_focused()

@@ -294,14 +294,13 @@ export function aclsPage(page) {
       "Resource",
       ({ resourceType, resourceName }) => `${RESOURCES[resourceType]} ${resourceName}`,
       "name",
-      ({ resourceType, resourceName, patternType, host }) => [
+      ({ resourceType, resourceName, patternType }) => [
         h("span", "muted", `${RESOURCES[resourceType]} `),
         h("span", "mono", resourceName),
         patternType === PREFIXED && badge("plain", "Prefix"),
-        host !== "*" && h("div", "muted narrow", `from ${host}`),
       ],
     ),
-    texts("Host", ({ host }) => host, "mono name wide"),
+    texts("Host", ({ host }) => host, "mono name"),
   ];
   if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, acl, refresh) });
   const table = new Table(columns, {

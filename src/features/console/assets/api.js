@@ -73,6 +73,8 @@ export class ApiError extends Error {
   isNoResponse = false;
   /** If the call was a change, that may have been made. */
   isUncertain = false;
+  /** The broker runs a version that lacks the call. */
+  isUnsupported = false;
   /** @type {number | undefined} the broker that was to run the call */
   node;
 
@@ -134,6 +136,7 @@ async function post(path, body, credentials) {
     throw new ApiError("Your session has ended.");
   }
   const error = new ApiError(failure.message.trim(), response.status === 403);
+  error.isUnsupported = failure.error === "UNSUPPORTED_VERSION";
   throw Object.assign(error, { isUncertain: response.status >= 500 && isUncertain(failure.error) });
 }
 

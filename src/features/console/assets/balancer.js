@@ -3,7 +3,7 @@
 
 import { call, checked } from "./api.js";
 import { h, link } from "./dom.js";
-import { byteRate, bytes, count } from "./format.js";
+import { byteRate, bytes } from "./format.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, section } from "./widgets.js";
 
@@ -29,8 +29,8 @@ export function balancerSection(page, isWanted) {
   const goalColumns = [
     { title: "Goal", cell: ({ name }) => name },
     { title: "State", kind: "name", cell: goalState },
-    numbers("Running", ({ running }) => running, count, "wide"),
-    numbers("Planned", ({ planned }) => planned, count, "wide"),
+    numbers("Running", ({ running }) => running),
+    numbers("Planned", ({ planned }) => planned),
     numbers("Left", ({ bytesLeft }) => bytesLeft, bytes),
   ];
   /** @type {Columns} */
@@ -41,7 +41,7 @@ export function balancerSection(page, isWanted) {
       cell: ({ topic, partition }) => link(`${topic}-${partition}`, "topics", topic),
     },
     texts("Brokers", ({ from, to }) => `${from} → ${to}`, "nowrap"),
-    texts("Goal", ({ goal }) => goal, "wide"),
+    texts("Goal", ({ goal }) => goal),
     texts("State", ({ isRunning }) => (isRunning ? "Running" : "Planned")),
     numbers("Left", ({ bytesLeft }) => bytesLeft, bytes),
   ];

@@ -88,23 +88,22 @@ export function clientTable(page, topic) {
     texts(
       "Address, software",
       ({ host }) => host,
-      "wide name",
+      "name",
       ({ host, software }) => [h("div", "mono nowrap", host), h("div", "muted help", software)],
     ),
-    { title: "Topics", kind: "wide name", cell: topicLinks },
+    { title: "Topics", kind: "name", cell: topicLinks },
     numbers("CPU", ({ cpuPercent }) => cpuPercent ?? 0, cpu),
     byteColumn("Produced", "produceRate", "producedBytes"),
     byteColumn("Consumed", "consumeRate", "consumedBytes"),
-    numbers("Requests", ({ requestRate }) => requestRate, recordRate, "wide"),
+    numbers("Requests", ({ requestRate }) => requestRate, recordRate),
     {
       title: "Errors, throttling",
-      kind: "wide",
       sort: ({ errorRate, throttleRate }) => -errorRate - throttleRate,
       cell: problems,
     },
     {
       title: "Seen for",
-      kind: "number wide",
+      kind: "number",
       sort: ({ ageMs }) => ageMs,
       cell: ({ ageMs, idleMs }) => [
         h("span", { title: timeInSeconds(Date.now() - ageMs) }, duration(ageMs / 1000)),
@@ -112,7 +111,7 @@ export function clientTable(page, topic) {
       ],
     },
   ];
-  if (page.session.mayWrite) columns.push({ title: "", kind: "wide", cell: quota });
+  if (page.session.mayWrite) columns.push({ title: "", cell: quota });
   const words = (/** @type {Message} */ { clientId, sampleId, principal, host, software, topics }) =>
     [clientId, sampleId, principal, host, software, ...topics.map((/** @type {Message} */ { name }) => name)].join(" ");
   const table = new Table(columns, {

@@ -78,7 +78,7 @@ export function eventTable() {
   /** @type {import("./table.js").Column<Mark>[]} */
   const columns = [
     { title: "Time", cell: ({ time }) => timeInSeconds(time) },
-    { title: "Kind", kind: "wide", cell: ({ kind }) => badge(tones[kind] ?? "plain", capitalized(kind)) },
+    { title: "Kind", cell: ({ kind }) => badge(tones[kind] ?? "plain", capitalized(kind)) },
     texts(
       "Event",
       ({ text }) => text,

@@ -87,9 +87,9 @@ export function groupTable(page, topic) {
       },
     ),
     texts("State", ({ state }) => state, "", stateBadge),
-    texts("Protocol", ({ type }) => type, "wide"),
-    numbers("Members", ({ members }) => members?.length, count, "wide"),
-    texts("Last rebalance", (group) => rebalancesOf(group)[0]?.kind ?? "–", "wide"),
+    texts("Protocol", ({ type }) => type),
+    numbers("Members", ({ members }) => members?.length),
+    texts("Last rebalance", (group) => rebalancesOf(group)[0]?.kind ?? "–"),
     lagColumn("Lag", "records", count),
     lagColumn("Behind by", "seconds", duration),
   ];
@@ -175,9 +175,9 @@ function positionTable(isShare, isQueue = false) {
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const delivery = [
     numbers("In flight", ({ share }) => share?.inFlight),
-    numbers("Redeliveries", ({ share }) => share?.redeliveries, count, "wide"),
+    numbers("Redeliveries", ({ share }) => share?.redeliveries),
   ];
-  if (isQueue) delivery.push(numbers("Not due", ({ share }) => share?.queue?.notDue, count, "wide"));
+  if (isQueue) delivery.push(numbers("Not due", ({ share }) => share?.queue?.notDue));
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const columns = [
     texts(
@@ -198,15 +198,15 @@ function positionTable(isShare, isQueue = false) {
     ),
     numbers("Partition", ({ partition }) => partition),
     isShare
-      ? numbers("Consumers", ({ share }) => share?.consumers, count, "wide")
+      ? numbers("Consumers", ({ share }) => share?.consumers)
       : texts(
           "Consumer",
           ({ owner }) => memberText(owner),
           "name member",
           ({ owner }) => (owner ? [...memberLines(owner), h("div", "muted mono", owner.host)] : "–"),
         ),
-    numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed, count, "wide"),
-    numbers("High watermark", ({ end }) => end, count, "wide"),
+    numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed),
+    numbers("High watermark", ({ end }) => end),
     ...(isShare ? delivery : []),
     numbers(isQueue ? "Due" : "Lag", ({ lag }) => lag),
     numbers(isQueue ? "Late by" : "Behind by", ({ seconds }) => seconds, duration),
@@ -223,10 +223,10 @@ function topologyTable() {
   const columns = [
     texts("Subtopology", ({ subtopologyId }) => subtopologyId),
     { title: "Reads", kind: "name", cell: (one) => links(inputTopics(one)) },
-    { title: "Repartitions to", kind: "name wide", cell: (one) => links(one.repartitionSinkTopics) },
+    { title: "Repartitions to", kind: "name", cell: (one) => links(one.repartitionSinkTopics) },
     {
       title: "Changelogs",
-      kind: "name wide",
+      kind: "name",
       cell: (one) => links(one.stateChangelogTopics.map((/** @type {Message} */ { name }) => name)),
     },
   ];
@@ -268,7 +268,7 @@ function memberTable(isStreams) {
   if (isStreams) {
     columns.pop();
     columns.push(
-      texts("Process", ({ process }) => process ?? "", "mono wide name"),
+      texts("Process", ({ process }) => process ?? "", "mono name"),
       { title: "Active tasks", kind: "name", cell: ({ tasks }) => taskNames(tasks?.activeTasks) },
       { title: "Standby tasks", kind: "name", cell: ({ tasks }) => taskNames(tasks?.standbyTasks) },
     );
@@ -279,7 +279,7 @@ function memberTable(isStreams) {
 function rebalanceTable() {
   /** @type {import("./table.js").Column<Rebalance>[]} */
   const columns = [
-    { title: "Time", kind: "nowrap wide", cell: ({ when }) => timeInSeconds(when) },
+    { title: "Time", kind: "nowrap", cell: ({ when }) => timeInSeconds(when) },
     { title: "Cause", cell: ({ kind }) => badge(kind.includes("timeout") ? "warn" : "plain", kind) },
     { title: "Details", kind: "name", cell: ({ text }) => text },
   ];

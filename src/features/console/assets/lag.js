@@ -151,7 +151,10 @@ async function addShareOffsets(cluster, node, groups) {
   const stored = await cluster.on(node, "DescribeShareGroupOffsets", request);
   const leaders = await cluster.onAll("DescribeShareGroupOffsets", { ...request, ottlaDelivery: true });
   /** @type {Backlog[]} an older coordinator does not know the call */
-  const backlogs = await call("QueueBacklogs", { groups: groups.map(({ id }) => id) }, node).catch(() => []);
+  const backlogs = await call("QueueBacklogs", { groups: groups.map(({ id }) => id) }, node).catch((error) => {
+    if (!error.isUnsupported && !error.isDenied && !cluster.failures.has(node)) throw error;
+    return [];
+  });
   const queues = new Map(backlogs.map((one) => [`${keyOf(one)} ${one.group}`, one]));
   const known = (/** @type {number} */ value) => (value >= 0 ? value : undefined);
   for (const group of groups) {

@@ -36,8 +36,8 @@ function stateBadge({ state, stalled, lag_seconds: seconds }) {
  * @param {string} field null where it is not known
  * @returns {Column}
  */
-function amount(title, field, format = count, kind = "") {
-  return numbers(title, (row) => row[field] ?? undefined, format, kind);
+function amount(title, field, format = count) {
+  return numbers(title, (row) => row[field] ?? undefined, format);
 }
 
 /**
@@ -53,19 +53,19 @@ function linked(title, field, route) {
 /** @type {Column} */
 const STATE = texts("State", (row) => row.state, "", stateBadge);
 /** @type {Column} */
-const REASON = texts("Reason", (row) => row.reason ?? "", "wide name");
+const REASON = texts("Reason", (row) => row.reason ?? "", "name");
 
 /** @param {import("./page.js").Page} page */
 export function mirrorsPage(page) {
   /** @type {Column[]} */
   const columns = [
     linked("Mirror", "mirror", "mirrors"),
-    texts("Source", (row) => row.source, "wide name"),
+    texts("Source", (row) => row.source, "name"),
     STATE,
-    amount("Topics", "topics", count, "wide"),
-    amount("Lag", "lag", count, "wide"),
+    amount("Topics", "topics"),
+    amount("Lag", "lag"),
     amount("Behind by", "lag_seconds", duration),
-    amount("Problems", "problems", count, "wide"),
+    amount("Problems", "problems"),
     REASON,
   ];
   const table = new Table(columns, { empty: "This cluster mirrors no other." });
@@ -84,10 +84,10 @@ export function mirrorPage(page, name) {
       linked("Topic", "topic", "topics"),
       amount("Partition", "partition"),
       STATE,
-      amount("Source end", "source_end", count, "wide"),
-      amount("Log end", "log_end", count, "wide"),
+      amount("Source end", "source_end"),
+      amount("Log end", "log_end"),
       amount("Lag", "lag"),
-      amount("Behind by", "lag_seconds", duration, "wide"),
+      amount("Behind by", "lag_seconds", duration),
       REASON,
     ],
     { empty: "No topic of the source matches yet.", filter: ["Filter topics", (row) => row.topic], keepsOrder: true },

@@ -55,15 +55,15 @@ function brokerTable() {
     { title: "State", cell: brokerState },
     {
       title: "Listeners",
-      kind: "wide mono",
+      kind: "mono",
       cell: ({ endpoints }) => endpoints.map((one) => h("div", {}, address(one))),
     },
     numbers("Leaders", metric("ottla_leaders")),
-    numbers("Data", metric("ottla_log_directory_used_bytes"), bytes, "wide"),
-    { title: "Disk", kind: "wide nowrap", cell: ({ report }) => diskUse(report?.directories() ?? []) },
-    numbers("Memory", metric("process_resident_memory_bytes"), bytes, "wide"),
-    numbers("Uptime", ({ report }) => uptime(report), duration, "wide"),
-    texts("Version", ({ report }) => report?.series("ottla_build_info")[0]?.labels.version ?? "–", "wide"),
+    numbers("Data", metric("ottla_log_directory_used_bytes"), bytes),
+    { title: "Disk", kind: "nowrap", cell: ({ report }) => diskUse(report?.directories() ?? []) },
+    numbers("Memory", metric("process_resident_memory_bytes"), bytes),
+    numbers("Uptime", ({ report }) => uptime(report), duration),
+    texts("Version", ({ report }) => report?.series("ottla_build_info")[0]?.labels.version ?? "–"),
   ];
   return new Table(columns, { empty: "No broker has registered yet." });
 }
@@ -126,7 +126,6 @@ export function overviewPage(page) {
       "Last fetch",
       ({ silent }) => silent,
       (ago) => (ago === undefined ? "–" : `${duration(ago)} ago`),
-      "wide",
     ),
   ];
   const quorum = new Table(columns, { empty: "This node knows no leader that could describe the quorum." });
@@ -211,8 +210,8 @@ export function brokerPage(page, id) {
     texts("Directory", ({ directory }) => directory, "mono name"),
     { title: "State", cell: ({ isOffline }) => (isOffline ? badge("bad", "Offline") : badge("good", "Online")) },
     numbers("Data", ({ used }) => used, bytes),
-    numbers("Free", ({ free }) => free, bytes, "wide"),
-    { title: "Disk", kind: "wide nowrap", cell: (directory) => diskUse([directory]) },
+    numbers("Free", ({ free }) => free, bytes),
+    { title: "Disk", kind: "nowrap", cell: (directory) => diskUse([directory]) },
   ];
   const directories = new Table(columns, { empty: "This needs the permission DESCRIBE on the cluster." });
   const settings = h("div");

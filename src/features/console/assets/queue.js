@@ -30,16 +30,16 @@ function origin({ topic, partition, offset, hasOriginal, isMissing }) {
 function deadLetters(page, group) {
   /** @type {import("./table.js").Column<Message>[]} */
   const columns = [
-    { title: "Time", kind: "nowrap wide", sort: ({ time }) => time, cell: ({ time }) => timeInSeconds(time) },
+    { title: "Time", kind: "nowrap", sort: ({ time }) => time, cell: ({ time }) => timeInSeconds(time) },
     texts(
       "Cause",
       ({ cause }) => cause,
       "",
       ({ cause }) => badge("warn", CAUSES[cause]),
     ),
-    texts("Deliveries", ({ deliveries }) => deliveries, "number wide"),
+    texts("Deliveries", ({ deliveries }) => deliveries, "number"),
     { title: "Original", kind: "name", cell: origin },
-    { title: "Key", kind: "mono name wide", cell: ({ key, isMissing }) => !isMissing && preview(key, "auto", 80) },
+    { title: "Key", kind: "mono name", cell: ({ key, isMissing }) => !isMissing && preview(key, "auto", 80) },
     { title: "Value", kind: "mono name", cell: ({ value, isMissing }) => !isMissing && preview(value, undefined, 120) },
   ];
   const table = new Table(columns, { empty: "" });

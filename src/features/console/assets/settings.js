@@ -50,13 +50,13 @@ export function settingsTable(page, resource, node, names = /./) {
       "Setting",
       ({ name }) => name,
       "name",
-      ({ name, documentation }) => [h("div", "mono strong", name), h("div", "muted help wide", documentation)],
+      ({ name, documentation }) => [h("div", "mono strong", name), h("div", "muted help", documentation)],
     ),
     { title: "Value", kind: "name setting-value", cell: settingValue },
     texts(
       "Source",
       ({ configSource }) => SOURCES[configSource] ?? "Unknown",
-      "wide",
+      "",
       ({ configSource }) =>
         badge(configSource === DEFAULT_SOURCE ? "plain" : "info", SOURCES[configSource] ?? "Unknown"),
     ),

@@ -139,11 +139,10 @@ export class Table {
  * @param {string} title
  * @param {(row: Row) => number | undefined} value
  * @param {(value: number | undefined) => string} format
- * @param {string} kind
  * @returns {Column<Row>}
  */
-export function numbers(title, value, format = count, kind = "") {
-  return { title, sort: value, cell: (row) => format(value(row)), kind: `number ${kind}` };
+export function numbers(title, value, format = count) {
+  return { title, sort: value, cell: (row) => format(value(row)), kind: "number" };
 }
 
 /**

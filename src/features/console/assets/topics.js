@@ -89,7 +89,7 @@ export function topicsPage(page, onlyProblems) {
   /** @type {(title: string, at: number, rate: number, kind: string) => import("./table.js").Column<Topic>} */
   const rateColumn = (title, at, rate, kind) => ({
     title,
-    kind: "number wide",
+    kind: "number",
     sort: ({ stats }) => stats[at],
     cell: ({ name, stats }) => {
       const history = histories.get(name);
@@ -116,11 +116,11 @@ export function topicsPage(page, onlyProblems) {
       ],
     ),
     numbers("Partitions", ({ partitions }) => partitions),
-    numbers("Replicas", ({ factor }) => factor, count, "wide"),
+    numbers("Replicas", ({ factor }) => factor),
     totalColumn("Records", 2, count),
     totalColumn("Size", 0, bytes),
-    numbers("Remote", ({ stats }) => stats[6] || undefined, bytes, "wide"),
-    numbers("Records in", ({ stats }) => stats[4], recordRate, "wide"),
+    numbers("Remote", ({ stats }) => stats[6] || undefined, bytes),
+    numbers("Records in", ({ stats }) => stats[4], recordRate),
     rateColumn("Produced", 3, 0, "in"),
     rateColumn("Consumed", 5, 2, "out"),
   ];
@@ -221,9 +221,9 @@ function partitionTable() {
       cell: ({ leader }) => (leader < 0 ? badge("bad", "Offline") : link(`Broker ${leader}`, "brokers", leader)),
     },
     { title: "Replicas", cell: replicaBadges },
-    numbers("Log start", ({ start }) => start, count, "wide"),
-    numbers("High watermark", ({ end }) => end, count, "wide"),
-    numbers("Records", retained, count, "wide"),
+    numbers("Log start", ({ start }) => start),
+    numbers("High watermark", ({ end }) => end),
+    numbers("Records", retained),
     numbers("Size", ({ size }) => size, bytes),
   ];
   return new Table(columns, { empty: "" });

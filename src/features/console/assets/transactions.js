@@ -46,10 +46,10 @@ export function transactionsPage(page, filter) {
         ),
     ),
     numbers("Open for", age, duration),
-    numbers("Timeout", (one) => one.transactionTimeoutMs / 1000, duration, "wide"),
+    numbers("Timeout", (one) => one.transactionTimeoutMs / 1000, duration),
     {
       title: "Partitions",
-      kind: "wide name",
+      kind: "name",
       cell: ({ topics = [] }) =>
         folded(
           topics.map((/** @type {Message} */ { topic, partitions }) =>
@@ -58,8 +58,8 @@ export function transactionsPage(page, filter) {
           5,
         ),
     },
-    numbers("Producer id", (one) => one.producerId, String, "wide"),
-    numbers("Coordinator", (one) => one.coordinator, String, "wide"),
+    numbers("Producer id", (one) => one.producerId, String),
+    numbers("Coordinator", (one) => one.coordinator, String),
   ];
   const table = new Table(columns, {
     empty: "There are no transactional ids to show.",

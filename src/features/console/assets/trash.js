@@ -62,10 +62,10 @@ export function trashPage(page) {
   const columns = [
     texts("Topic", ({ name }) => name, "name strong"),
     { title: "State", cell: trashState },
-    numbers("Deleted", ({ since }) => since, timeInSeconds, "wide"),
-    numbers("Expires", ({ expires }) => expires, timeInSeconds, "wide"),
-    numbers("Partitions", ({ partitions }) => partitions, count, "wide"),
-    numbers("On disks", ({ size }) => size, bytes, "wide"),
+    numbers("Deleted", ({ since }) => since, timeInSeconds),
+    numbers("Expires", ({ expires }) => expires, timeInSeconds),
+    numbers("Partitions", ({ partitions }) => partitions),
+    numbers("On disks", ({ size }) => size, bytes),
   ];
   const action = (/** @type {Message} */ topic) =>
     topic.state === "deleted" &&

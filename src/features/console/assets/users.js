@@ -134,7 +134,6 @@ export function usersPage(page) {
     texts("User", ({ user }) => user, "name strong"),
     {
       title: "Mechanisms",
-      kind: "wide",
       cell: ({ credentialInfos }) =>
         credentialInfos.map((/** @type {Message} */ { mechanism }) => badge("plain", MECHANISMS[mechanism])),
     },
