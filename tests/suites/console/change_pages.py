@@ -2,13 +2,14 @@
 """Previews, outcomes, redrives and rights on three nodes. browser_test.py runs these tests."""
 import collections
 import contextlib
+import itertools
 import json
 import re
 import urllib.request
 
 from browser import setUpModule  # noqa: F401
 from console_client import AUTHORIZER, Console, SecuredCluster
-from dead_letters import DeadLetters, values
+from dead_letters import DeadLetters
 from harness import cli, free_port
 from local_cluster import ask, wait_until
 from messages import Connection
@@ -331,7 +332,9 @@ class Previews(Changes):
 
 
 class Redrives(Changes):
-    settings = ("group.initial.rebalance.delay.ms=3000", "share.coordinator.state.topic.num.partitions=1")
+    # With this minimum, the lock of a redrive that has died lasts 45 s.
+    settings = ("group.initial.rebalance.delay.ms=3000", "group.min.session.timeout.ms=45000",
+                "share.coordinator.state.topic.num.partitions=1")
 
     def test_a_failure_that_is_known_repeats_nothing(self):
         letters = DeadLetters(self.cluster, "known", {"known.a": 3, "known.b": 2})
@@ -365,18 +368,20 @@ class Redrives(Changes):
         page = self.open(self.node)
         self.preview(["groups", "long"], "Redrive", {})
         # The lock takes longer than a call works, so the first call sends only a part.
-        held = self.fault("Redrive", "hang", when=lambda _: len(values(self.node, "long.a")) > 3000)
+        calls = itertools.count()
+        held = self.fault("Redrive", "hang", when=lambda _: next(calls) > 0)
         page.get_by_role("button", name=re.compile("^Send ")).click()
         held.wait()
         page.keyboard.press("Escape")
-        self.see(re.compile(r"Sent [1-9][\d,]* of [\d,]+ records"), within=".outcomes")
-        self.screenshots("redrive-progress")
+        self.see(re.compile(r"[1-9][\d,]* of [\d,]+ records"), within=".outcomes")
         self.page.get_by_role("button", name="Redrive", exact=True).click()
         self.fill({}, "Preview", "Another redrive of this group is running")
         second = cli(self.node, "group", "redrive", "long", "--execute", check=False)
         self.assertIn(b"another redrive is running", second.stderr)
+        self.screenshots("redrive-refused")
         page.close()
-        wait_until(lambda: cli(self.node, "group", "redrive", "long", "--execute", check=False).returncode == 0)
+        wait_until(lambda: b"is running" not in self.do("group", "redrive", "long").stderr, limit=120)
+        self.do("group", "redrive", "long", "--execute")
         letters.assert_each_sent_once()
 
 
