@@ -133,8 +133,10 @@ inline constexpr std::string_view kStorageUsage =
 inline constexpr std::string_view kRestoreUsage =
     "usage: ottla restore [FILE] [--override key=value]... [--dry-run] [--brokers 1,2,3]\n"
     "             [--standalone] [--accept-loss] [--force] [--ignore-formatted]\n"
-    "             [--at TIME] [--reattach] [--rehearse] [--output table|json]\n"
-    "       ottla restore [FILE] --list | --release TIME | --reclaim [--force]";
+    "             [--at TIME] [--reattach] [--point-rights] [--output table|json]\n"
+    "             [--rehearse [--topic NAME]...]\n"
+    "       ottla restore [FILE] --list [--topic NAME]... [--verify]\n"
+    "       ottla restore [FILE] --release TIME | --reclaim [--force]";
 inline constexpr std::string_view kInspectUsage =
     "usage: ottla inspect [segment|index|timeindex|txnindex|journal|snapshot|checkpoint|"
     "quorum-state|metadata|sums] FILE|FOLDER... [--records] [--entries] [--output table|json]\n"
