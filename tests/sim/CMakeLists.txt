@@ -23,7 +23,7 @@ ottla_units(ottla_simulator
     UNIT departure_scenario.cc
     UNIT recovery_node.cc recovery_scenario.cc
     UNIT mirror_gateway.cc mirror_groups.cc mirror_scenario.cc mirror_sites.cc
-    UNIT backup_scenario.cc load_scenario.cc
+    UNIT backup_scenario.cc backup_site.cc load_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc
     UNIT workload_pacer.cc)
@@ -46,7 +46,7 @@ ottla_link_all(ottla_sim)
 
 ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc electable_history_test.cc
     group_history_test.cc history_test.cc log_model_test.cc metadata_history_test.cc replica_history_test.cc
-    sim_file_test.cc backup_collection_test.cc)
+    sim_file_test.cc backup_collection_test.cc backup_cost_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the
 # first seed that does ends the test: for most of them below 30, for the rarest about 1,000.

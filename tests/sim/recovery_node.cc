@@ -168,18 +168,20 @@ void RecoveryNode::replace_disk(const DiskCopy& copy) {
     }
 }
 
-Status RecoveryNode::restore(app::restore::RestoreOptions options, bool accepts_loss) {
+Result<app::restore::RestorePlan> RecoveryNode::restore(app::restore::RestoreOptions options,
+                                                        bool accepts_loss) {
     put_disk({});
     process_.start();
-    Status outcome;
+    Result<app::restore::RestorePlan> outcome;
     {
         SimObjectStore objects(*bucket_, process_.runtime(0), machine_.name());
         remote::BackupStore store(process_.runtime(0), objects, 8);
         app::restore::RestoreContext context(store, *this, accepts_loss);
-        const auto plan = run(
+        auto plan = run(
             machine_.world(), process_.runtime(0),
             app::restore::restore_node(process_.ports(0), context, config_, std::move(options)));
         if (!plan) outcome = std::unexpected(plan.error());
+        if (plan && *plan) outcome = **std::move(plan);
     }
     cut_power();
     return outcome;

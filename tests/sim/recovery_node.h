@@ -54,7 +54,8 @@ public:
     /// Switches the node off, and leaves all of `copy` in its log directory.
     void replace_disk(const DiskCopy& copy);
     /// `ottla restore`, on an empty disk.
-    Status restore(app::restore::RestoreOptions options, bool accepts_loss);
+    Result<app::restore::RestorePlan> restore(app::restore::RestoreOptions options,
+                                              bool accepts_loss);
 
     void write(LogLevel level, std::string_view line) override;
 

@@ -8,6 +8,12 @@ namespace ottla::sim {
 
 Task<Result<Instant>> SimObjectStore::transfer(uint64_t bytes, Instant deadline) {
     bucket_.transferred_bytes += bytes;
+    if (bucket_.connection_bytes_per_second > 0) {
+        const std::chrono::microseconds time(bytes * 1'000'000 /
+                                             bucket_.connection_bytes_per_second);
+        CO_TRY_STATUS(co_await waits_.sleep_for(time));
+        deadline = deadline + time;
+    }
     while (bytes > 0 && bucket_.bytes_per_second > 0) {
         const uint64_t piece = std::min(bytes, 1 + (bucket_.bytes_per_second / 10));
         const Duration now = bucket_.world.now();
@@ -38,6 +44,8 @@ Task<Status> SimObjectStore::request(Instant deadline, World::Action effect) {
     const auto extra =
         std::chrono::milliseconds(random.chance(bucket_.faults.slow) ? random.below(3000) : 0);
     CO_TRY_STATUS(co_await waits_.sleep_for(bucket_.latency + extra));
+    if (bucket_.services[host_].is_denied)
+        co_return fail(ErrorCode::invalid_config, "access denied");
     if (random.chance(bucket_.faults.refused)) {
         constexpr ErrorCode kErrors[] = {ErrorCode::throttling_quota_exceeded, ErrorCode::io_error,
                                          ErrorCode::invalid_config};
@@ -56,6 +64,10 @@ Task<Status> SimObjectStore::put(std::string key, ObjectBody& body, Instant dead
             bytes += piece.text();
         }
     }
+    ++bucket_.puts;
+    if (key.starts_with(".ottla/packs/")) bucket_.uploaded_pack_bytes += bytes.size();
+    if (const Duration delay = bucket_.services[host_].upload_delay; delay > Duration::zero())
+        CO_TRY_STATUS(co_await waits_.sleep_for(delay));
     CO_TRY(deadline, co_await transfer(bytes.size(), deadline));
     const SimBucket::Object object{Buffer::copy_of(bytes), runtime_.wall_time()};
     World::Action store = [&bucket = bucket_, key, object] { bucket.objects[key] = object; };
@@ -84,12 +96,12 @@ Task<Result<Buffer>> SimObjectStore::get(std::string key, ObjectRange range, Ins
 Task<Result<ObjectPage>> SimObjectStore::list(std::string folder,
                                               std::string page,
                                               Instant deadline) {
-    constexpr size_t kPageKeys = 100;
+    ++bucket_.lists;
     CO_TRY_STATUS(co_await request(deadline, nullptr));
     ObjectPage listed;
     for (auto at = bucket_.objects.lower_bound(std::max(folder, page));
          at != bucket_.objects.end() && at->first.starts_with(folder); ++at) {
-        if (listed.objects.size() == kPageKeys) {
+        if (listed.objects.size() == bucket_.keys_per_page) {
             listed.next = at->first;
             break;
         }

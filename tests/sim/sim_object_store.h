@@ -30,6 +30,12 @@ struct SimBucket {
         uint32_t garbled = 0;
     };
 
+    /// How the store treats one host.
+    struct Service {
+        Duration upload_delay{};
+        bool is_denied = false;
+    };
+
     explicit SimBucket(World& owner) : world(owner), random(owner.random_for("bucket")) {}
 
     World& world;
@@ -42,10 +48,17 @@ struct SimBucket {
     /// Of one link that all transfers share; 0: no limit.
     uint64_t bytes_per_second = 0;
     Duration link_free_at{};
+    /// Of each transfer; 0: no limit.
+    uint64_t connection_bytes_per_second = 0;
+    size_t keys_per_page = 100;
+    std::map<std::string, Service> services;
     /// By host: until when all its requests are lost.
     std::map<std::string, Duration> unreachable_until;
     uint64_t gets = 0;
+    uint64_t puts = 0;
+    uint64_t lists = 0;
     uint64_t transferred_bytes = 0;
+    uint64_t uploaded_pack_bytes = 0;
 };
 
 class SimObjectStore final : public ObjectStore {
