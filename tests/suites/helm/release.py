@@ -70,7 +70,7 @@ class Release(unittest.TestCase):
         self.addCleanup(self.remove)
 
     def remove(self):
-        if not self._outcome.success:
+        if not self._outcome.result.wasSuccessful():
             listing = self.kubectl("get", "pods,events", "-o", "wide").stdout.decode()
             logs = [f"---- {name}\n" + "\n".join(self.log(name).splitlines()[-25:]) for name in self.pods()]
             print(f"==== {self.id()}", listing[:1500], listing[-3000:], *logs, sep="\n", flush=True)
@@ -98,6 +98,16 @@ class Release(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         self.assertEqual(self.get("statefulsets/ottla", "apis/apps/v1")["spec"], before)
         return done.stderr.decode() + self.log("ottla-upgrade-check")
+
+    def refused_rollback(self, *words):
+        """What the check of a rollback to the first revision says. The rollback is then ended as the manual says."""
+        uids = self.uids()
+        self.assertNotEqual(self.helm("rollback", "ottla", "1", *words, check=False).returncode, 0)
+        said, history = self.log("ottla-rollback-check"), json.loads(self.helm("history", "ottla", "-o", "json").stdout)
+        (deployed,) = (one["revision"] for one in history if one["status"] == "deployed")
+        self.helm("rollback", "ottla", str(deployed), "--no-hooks")
+        self.assertEqual(self.uids(), uids)
+        return said
 
     def get(self, path, api="api/v1"):
         return self.cluster.request("GET", f"/{api}/namespaces/{self.namespace}/{path}")

@@ -11,7 +11,13 @@ name=${POD_NAME%-*}
 
 responds() { curl --noproxy '*' --silent --fail --max-time 3 --output /dev/null "http://$1:9644/health/$2"; }
 is_ready() { responds "$name-$1.$POD_DOMAIN" ready; }
-refuse() { echo "refused: $*"; exit 1; }
+refuse() {
+    echo "refused: $*"
+    # Helm leaves a rollback pending when its hook fails, and then takes no upgrade.
+    ((FORMER_REPLICAS > 0)) ||
+        echo "To end a pending rollback, roll back to the revision that \`helm history\` shows as deployed, with --no-hooks."
+    exit 1
+}
 
 # admin WORD...: runs a command against the controllers' pods.
 admin() {
