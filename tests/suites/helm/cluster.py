@@ -191,7 +191,7 @@ class Cluster(contextlib.ExitStack):
         opener = urllib.request.build_opener(urllib.request.HTTPSHandler(context=self.tls))
         try:
             with opener.open(request, timeout=60) as page:
-                return json.load(page) if "json" in page.headers["Content-Type"] else page.read().decode()
+                return json.load(page) if page.headers.get_content_subtype() == "json" else page.read().decode()
         except urllib.error.HTTPError as error:
             if error.code != 404:
                 raise

@@ -134,7 +134,7 @@ class Release(unittest.TestCase):
     def is_updated(self):
         current = self.get("statefulsets/ottla", "apis/apps/v1")
         status, replicas = current["status"], current["spec"]["replicas"]
-        is_seen = status["observedGeneration"] == current["metadata"]["generation"]
+        is_seen = status.get("observedGeneration") == current["metadata"]["generation"]
         return is_seen and status.get("updatedReplicas") == status["replicas"] == replicas == len(self.ready())
 
     def wait_updated(self):
