@@ -235,7 +235,8 @@ private:
             // Each attempt may list the whole store.
             if (requests) backoff.reset();
             if (!requests && is_failure(requests.error())) pause = every.audit + backoff.next();
-            (void)co_await background_.sleep_for(writer_ ? pause : seconds(1));
+            if (!writer_) pause = seconds(1);
+            (void)co_await background_.sleep_for(pause);
         }
     }
 
@@ -337,9 +338,9 @@ private:
             reports_read_at_ = now;
             has_confirmed_ = false;
         }
-        CO_TRY(const bool is_news,
+        CO_TRY(const bool wakes_brokers,
                co_await writer_->update(is_due, may_delete_, time.agreed, measured));
-        if (is_news) co_await wake_->wake_all(every.awake);
+        if (wakes_brokers) co_await wake_->wake_all(every.awake);
         co_return Status();
     }
 
@@ -387,16 +388,16 @@ private:
     [[nodiscard]] remote::RestorePointPtr newest_point() const override { return point_; }
 
     Task<Status> check_point(const remote::RestorePoint& point, bool will_write) override {
-        const Result<uint32_t> generation =
-            co_await check_writer(will_write ? Ownership::kMaxAge : owner_max_age());
+        const Duration max_age = will_write ? Ownership::kMaxAge : owner_max_age();
+        const Result<uint32_t> generation = co_await check_writer(max_age);
         if (generation != point.name.generation ||
             remote::is_behind(services_.metadata.image(), point))
             co_return fail(ErrorCode::would_block);
         co_return Status();
     }
 
-    Task<> note_report(bool is_news, bool has_partitions) override {
-        if (!is_news) {
+    Task<> note_report(bool wakes_brokers, bool has_partitions) override {
+        if (!wakes_brokers) {
             // The other brokers confirm in the same round, and one point is to have all their reports.
             has_confirmed_ = is_idle();
             if (has_confirmed_) reports_read_at_ = runtime().now();

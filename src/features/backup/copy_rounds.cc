@@ -242,8 +242,8 @@ Task<Status> CopyRounds::write_report(const CopyRound& round) {
     reported_retention_ = std::move(report.retention);
     reported_barrier_ = passed;
     has_reported_packs_ = has_packs;
-    const bool is_news = has_changes || (!has_confirmed && !report.partitions.empty());
-    co_await host_.note_report(is_news, !report.partitions.empty());
+    const bool wakes_brokers = has_changes || (!has_confirmed && !report.partitions.empty());
+    co_await host_.note_report(wakes_brokers, !report.partitions.empty());
     co_return Status();
 }
 

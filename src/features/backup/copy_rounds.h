@@ -23,8 +23,8 @@ public:
     [[nodiscard]] virtual remote::RestorePointPtr newest_point() const = 0;
     /// Fails unless this process may continue `point`. Before a write, the result is a recent one.
     virtual Task<Status> check_point(const remote::RestorePoint& point, bool will_write) = 0;
-    /// `is_news`: the report does more than confirm idle partitions.
-    virtual Task<> note_report(bool is_news, bool has_partitions) = 0;
+    /// `wakes_brokers`: the report does more than confirm idle partitions.
+    virtual Task<> note_report(bool wakes_brokers, bool has_partitions) = 0;
 
 protected:
     ~RoundHost() = default;

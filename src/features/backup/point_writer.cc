@@ -268,10 +268,10 @@ Task<Result<bool>> PointWriter::update(bool is_due,
     CO_TRY_STATUS(co_await store_metadata(services_.metadata.image_pointer()));
     if (!has_changes_ && !is_due) co_return false;
     CO_TRY_STATUS(co_await points_mutex_.take(1));
-    const Result<bool> is_news = co_await write_point(is_due, time, measured);
+    const Result<bool> wakes_brokers = co_await write_point(is_due, time, measured);
     points_mutex_.give_back(1);
-    if (is_news) has_changes_ = false;
-    co_return is_news;
+    if (wakes_brokers) has_changes_ = false;
+    co_return wakes_brokers;
 }
 
 Task<Result<bool>> PointWriter::write_point(bool is_due, WallTime time, Instant measured) {

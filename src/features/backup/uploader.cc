@@ -71,10 +71,10 @@ Task<> Uploader::upload(remote::Pack pack, size_t size) {
 
 /// `delivered`: the bytes of all uploads that have ended while this one ran.
 void Uploader::adapt(size_t size, uint64_t delivered, Duration took) {
-    using std::chrono::milliseconds;
+    constexpr Duration kUnit = std::chrono::milliseconds(1);
     const Duration target = kTargetQueueTime + (2 * latency_);
-    const uint64_t carried = delivered * static_cast<uint64_t>(target / milliseconds(1)) /
-                             static_cast<uint64_t>(1 + (took / milliseconds(1)));
+    const uint64_t carried = delivered * static_cast<uint64_t>(target / kUnit) /
+                             static_cast<uint64_t>(1 + (took / kUnit));
     // A fast upload may only show that there was little to send, or that the link allows a burst.
     const uint64_t next =
         took > target ? carried : std::clamp<uint64_t>(carried, window_, window_ + (3 * size));

@@ -168,6 +168,8 @@ void RemovalHistory::protect(std::set<BackupName>& thinned, std::set<BackupName>
     const auto keep_both = [&](const Step& step) {
         staying.insert(thinned.extract(step.before));
         staying.insert(thinned.extract(step.after));
+        // `before` may be later than the mistake, if another broker's report has come first.
+        if (step.first) staying.insert(thinned.extract(*step.first));
     };
     for (const Step& step : steps_) {
         if (step.is_decision) keep_both(step);

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "remote/backup/heads.h"
+#include "base/crc32c.h"
 #include "remote/backup/saved_metadata.h"
 
 namespace ottla::remote {
@@ -17,7 +17,8 @@ CleanupPolicy cleanup_policy(const metadata::ConfigValues& settings) {
                               name.ends_with("delete.retention.ms");
         if (!compacts && !name.contains("retention.")) continue;
         const std::string text = std::string(name).append("=").append(value);
-        (compacts ? policy.compaction : policy.retention) += content_hash(Buffer::copy_of(text));
+        (compacts ? policy.compaction : policy.retention) +=
+            crc32c(0, Buffer::copy_of(text).span());
     }
     return policy;
 }

@@ -62,10 +62,13 @@ public:
 
 TEST_F(RemovalHistoryTest, TheLastPointBeforeARemovalStaysForExactlyTheRetention) {
     for (int64_t end = 1; end <= 700; ++end) add(0, end);
+    const BackupName before_mistake = list.points.rbegin()->first;
+    add(0, 700);
     for (int64_t age = 0; age < kPointsPerDay + 10; ++age) {
         add(650, 700 + age);
         if (age % 300 == 299) read_again();
         if (age < kPointsPerDay) ASSERT_TRUE(has_point_with(0, 700)) << age;
+        if (age < kPointsPerDay - 1) ASSERT_TRUE(list.points.contains(before_mistake)) << age;
     }
     EXPECT_FALSE(has_point_with(0, 1));
     EXPECT_LT(points.size(), 200U);
