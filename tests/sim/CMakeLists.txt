@@ -24,6 +24,7 @@ ottla_units(ottla_simulator
     UNIT recovery_node.cc recovery_scenario.cc
     UNIT mirror_gateway.cc mirror_groups.cc mirror_scenario.cc mirror_sites.cc
     UNIT backup_scenario.cc backup_site.cc load_scenario.cc
+    UNIT backup_days_scenario.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc workload_trash.cc
     UNIT workload_pacer.cc)
@@ -61,6 +62,7 @@ ottla_holds(150 echo damage cluster groups transactions)
 ottla_holds(60 quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing recovery)
 ottla_holds(30 backup handover mirror overload slow-disk)
 ottla_holds(5 load)
+ottla_holds(3 backup-days)
 ottla_holds(20 departure)
 ottla_holds(15 quorum-balancer quorum-mixed quorum-queue quorum-registry quorum-tiering quorum-trash)
 ottla_holds(5 points)

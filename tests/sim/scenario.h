@@ -62,6 +62,7 @@ ScenarioOutcome run_overload_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_recovery_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_mirror_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_backup_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_backup_days_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_load_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_fencing_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_handover_scenario(const ScenarioOptions& options);

@@ -24,7 +24,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Where the minutes go. A seed takes very different times: 0.02 s of `storage`, 3 s and more of `points`.
-SHARES = {"load": 1, "departure": 1,
+SHARES = {"load": 1, "departure": 1, "backup-days": 1,
           "backup": 1, "cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 2, "points": 2,
           "quorum-streams": 1,
           "quorum-balancer": 1, "quorum-queue": 1, "quorum-tiering": 2, "quorum-registry": 1, "quorum-trash": 1,
@@ -33,12 +33,12 @@ SHARES = {"load": 1, "departure": 1,
           "mirror": 2, "slow-disk": 1, "handover": 1}
 # Seeds that one process is given at a time: few, so that all end together, and the covered range has no holes.
 BLOCK = {"backup": 10, "points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
-         "recovery": 10, "mirror": 5, "load": 5, "departure": 10,
+         "recovery": 10, "mirror": 5, "load": 5, "departure": 10, "backup-days": 2,
          "quorum-balancer": 5, "quorum-queue": 10, "quorum-tiering": 10, "quorum-registry": 10, "quorum-trash": 10,
          "quorum-streams": 20, "fencing": 50, "quorum-share": 20, "quorum-expiry": 10, "transaction-points": 1,
          "quorum-mixed": 5, "slow-disk": 10, "handover": 10}
 # The counts of --fixed, which every CI run has.
-FIXED = {"load": 3, "departure": 10,
+FIXED = {"load": 3, "departure": 10, "backup-days": 2,
          "backup": 10, "echo": 50, "storage": 600, "damage": 300, "points": 2, "cluster": 150, "groups": 50,
          "transactions": 50,
          "transaction-points": 1, "overload": 6, "fencing": 20, "quorum": 60, "quorum-groups": 25,
