@@ -63,8 +63,10 @@ public:
     ScenarioOutcome run() {
         const Values settings{{"ottla.backup.interval.ms", "500"},
                               {"log.retention.check.interval.ms", "1000"}};
-        for (const auto& [name, value] : settings)
+        for (const auto& [name, value] : settings) {
             (void)settings_.set(name, value, Settings::Source::file);
+            drill.set(name, value);  // A restore takes the normal lag from its own file.
+        }
         found_cluster(random.below(4) == 0 ? 1 : 3, settings);
         for (const char* const topic : kLastingTopics) create(topic);
         create("churn");
@@ -276,8 +278,9 @@ private:
                 plan.point.time.value() - time.value() <= remote::max_normal_lag_ms(settings_);
             if (found != restored.end() ||
                 (!is_recent && std::ranges::none_of(plan.findings, names_it)))
-                violate(fmt::format("findings: {} of {} is lost without a finding", record.first,
-                                    topic));
+                violate(fmt::format(
+                    "findings: {} of {} is lost without a finding, {} ms before the point",
+                    record.first, topic, plan.point.time.value() - time.value()));
         }
     }
     void check_group(const RestorePlan& plan, const Pipeline& pipeline, const Log& output) {

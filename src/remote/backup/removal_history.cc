@@ -107,6 +107,8 @@ void RemovalHistory::compare_backups(const PartitionId& id,
     };
     const auto require = [&](const BackupName& first, Offset end) {
         step.first = std::max(step.first.value_or(first), first);
+        if (!partition.ends.empty())
+            step.unchanged_since = std::max(step.unchanged_since, partition.ends.back().first);
         step.offsets += static_cast<uint64_t>(end - before.log_start);
     };
     const Offset end = before.records_end();
@@ -169,7 +171,7 @@ void RemovalHistory::protect(std::set<BackupName>& thinned, std::set<BackupName>
         staying.insert(thinned.extract(step.before));
         staying.insert(thinned.extract(step.after));
         // `before` may be later than the mistake, if another broker's report has come first.
-        if (step.first) staying.insert(thinned.extract(*step.first));
+        staying.insert(thinned.extract(step.unchanged_since));
     };
     for (const Step& step : steps_) {
         if (step.is_decision) keep_both(step);

@@ -57,6 +57,8 @@ private:
         BackupName after;
         /// Each point from this one up to `before` has all the removed records.
         std::optional<BackupName> first;
+        /// The first point that has as much of those partitions as `before`.
+        BackupName unchanged_since;
         uint64_t offsets = 0;
         /// Settings have changed, or a partition's backup has ended.
         bool is_decision = false;
