@@ -17,7 +17,7 @@ class Rendering(unittest.TestCase):
         {"schemaRegistry": {"enabled": True}},
         {"remoteStorage": {"location": "s3://b/p", "secretName": "s3"}, "recovery": {"restore": True}},
         {"replicas": 7, "controllers": 5, "allowNewCluster": False, "persistence": {"storageClass": "fast"}},
-        SECURE | {"external": {"enabled": True}, "rack": {"kubectlImage": "kubectl"}},
+        SECURE | {"external": {"enabled": True, "firstNodePort": 31390}, "rack": {"kubectlImage": "kubectl"}},
         {
             "auth": {"usersSecretName": "users"},
             "image": {"pullSecrets": ["registry"]},
