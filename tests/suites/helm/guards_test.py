@@ -36,7 +36,7 @@ class Mistakes(Release):
         self.wait(lambda: "many" in self.output_in("ottla-0", "cat /mnt/shared/config/server.properties"))
         self.kill_container("ottla-0")
         self.wait_logged("ottla-0", "is ready")
-        self.kubectl("delete", "pod", "ottla-0")
+        self.delete_pods("ottla-0")
         self.wait_ready(PODS[:2])
         self.helm("rollback", "ottla", "1", "--wait")
         self.wait_ready()
@@ -55,7 +55,7 @@ class Mistakes(Release):
         self.deploy("--wait")
         self.write()
         for options in (["--force"], [], ["--force"]):
-            self.kubectl("delete", "pods", *PODS, *options)
+            self.delete_pods(*PODS, options=options)
             self.wait_ready()
             restarts = [pod["status"]["containerStatuses"][0]["restartCount"] for pod in self.brokers().values()]
             self.assertEqual(restarts, [0, 0, 0], [self.log(name, previous=True)[-400:] for name in PODS])
@@ -99,7 +99,7 @@ class Readiness(Release):
         self.deploy("--wait", clientDnsCacheSeconds=3000)
         self.write()
         with self.at_most(1):
-            self.kubectl("delete", "pods", *PODS[1:])
+            self.delete_pods(*PODS[1:])
             self.wait(lambda: "no active controller" in self.output_in("ottla-0", "ottla-ready"))
             self.wait(lambda: "ottla-1" not in self.endpoints() and "ottla-2" not in self.endpoints())
             # For longer than the probe needs to fail.
@@ -107,7 +107,7 @@ class Readiness(Release):
             self.wait(lambda: self.endpoints() != ["ottla-0"] or time.monotonic() > until)
             self.assertEqual(self.endpoints(), ["ottla-0"])
             self.assertIn("orders", self.output_in("ottla-0", "ottla topic list --bootstrap-server ottla:9092"))
-            self.kubectl("delete", "pod", "ottla-0")
+            self.delete_pods("ottla-0")
         for name in PODS:
             self.wait_logged(name, "is ready, serving")
             self.assertIn("has a new IP address", self.log(name))
@@ -118,7 +118,7 @@ class Readiness(Release):
         self.deploy("--wait")
         self.deploy("--wait", config={"num.partitions": 2})
         with self.at_most(2):
-            self.kubectl("delete", "pod", "ottla-0")
+            self.delete_pods("ottla-0")
             self.deploy(podDisruptionBudget={"enabled": False})
             self.assertIn("while ottla-0 is not ready", self.refusal(config={"num.partitions": 3}))
             self.refused_rollback("--timeout=30s")
@@ -154,7 +154,7 @@ class Scaling(Release):
         self.assertIn("controllers cannot change", self.refusal(controllers=3))
 
         with self.at_most(1):
-            self.kubectl("delete", "pods", *PODS[1:])
+            self.delete_pods(*PODS[1:])
             done = self.ottla("produce", "orders", "--timeout-ms", "3000", stdin=b"x\n", check=False)
         self.assertEqual(done.returncode, 1)
         self.assertIn(b"min.insync.replicas", done.stderr)

@@ -59,7 +59,7 @@ class Restarts(Manual):
             self.deploy(podAnnotations={"update": str(number)})
             self.wait_updated()
             pauses.append(clients.report("rolling update"))
-        self.kubectl("delete", "pod", "ottla-0")
+        self.delete_pods("ottla-0")
         self.wait_logged("ottla-0", "has a new IP address")
         self.assertFalse(self.evict("ottla-1", dry_run=True))
         self.wait_updated()

@@ -195,9 +195,15 @@ class Release(unittest.TestCase):
     def assert_no_stall(self, clients, event):
         self.assertLess(clients.report(event), STALL_SECONDS, event)
 
+    def delete_pods(self, *names, options=()):
+        """kubectl's own wait can miss a pod that has been replaced under the same name, and then never ends."""
+        old = {self.uids()[name] for name in names}
+        self.kubectl("delete", "pods", "--wait=false", *names, *options)
+        self.wait(lambda: old.isdisjoint(self.uids().values()))
+
     def lose_volumes(self, *names):
         self.kubectl("delete", "--wait=false", "pvc", *(f"data-{name}" for name in names))
-        self.kubectl("delete", "pods", *names)
+        self.delete_pods(*names)
 
     def kill_container(self, name):
         """The node stops, and the kubelet starts it again in the same pod."""

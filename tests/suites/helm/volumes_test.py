@@ -33,7 +33,7 @@ class Creation(Release):
             self.assertNotEqual(self.deploy("--timeout=10s", check=False).returncode, 0)
             self.wait_logged("ottla-0", "waiting for")
             self.assertEqual(self.ready(), [])
-            self.kubectl("delete", "pod", "ottla-0")
+            self.delete_pods("ottla-0")
         self.deploy("--wait")
         self.write()
 
@@ -49,14 +49,14 @@ class Creation(Release):
     def test_the_quorum_is_recovered_after_two_lost_volumes(self):
         self.lose_two_volumes()
         self.deploy(recovery={"quorum": True})
-        self.kubectl("delete", "pods", *PODS)
+        self.delete_pods(*PODS)
         self.wait_ready()
         self.assert_complete()
 
     def test_two_lost_volumes_wait_for_the_operator(self):
         self.lose_two_volumes()
         self.deploy(recovery={"votesWithoutLog": True})
-        self.kubectl("delete", "pods", *PODS[1:])
+        self.delete_pods(*PODS[1:])
         self.wait_ready()
         self.assert_complete()
 
