@@ -3,6 +3,18 @@
 
 import glob
 import pathlib
+import shutil
+import subprocess
+
+# Asio lets a timer expire at once by setting it to the absolute time of 1 ns. libfaketime shifts that value too, and
+# the timer then never expires, so this call has to go past it.
+REAL_TIMERS = """
+#include <sys/syscall.h>
+#include <unistd.h>
+int timerfd_settime(int fd, int flags, const void* value, void* old) {
+    return syscall(SYS_timerfd_settime, fd, flags, value, old);
+}
+"""
 
 
 class FakeClock:
@@ -12,11 +24,16 @@ class FakeClock:
         self.options = (
             ["FAKETIME_NO_CACHE=1"] if monotonic else ["FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
         )
+        self.real_timers = pathlib.Path(directory, "real_timers.so")
+        compiler = shutil.which("cc") or shutil.which("clang-19")
+        command = [compiler, "-shared", "-fPIC", "-o", self.real_timers, "-x", "c", "-"]
+        subprocess.run(command, input=REAL_TIMERS, text=True, check=True)
         self.set(0)
 
     def wrap(self, command):
         library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
-        return ["env", f"LD_PRELOAD={library}", f"FAKETIME_TIMESTAMP_FILE={self.file}", *self.options, *command]
+        preload = f"LD_PRELOAD={self.real_timers} {library}"
+        return ["env", preload, f"FAKETIME_TIMESTAMP_FILE={self.file}", *self.options, *command]
 
     def set(self, seconds_ahead):
         new = self.file.with_suffix(".new")
