@@ -149,6 +149,7 @@ private:
             error.detail +=
                 has_gaps_ ? " Start the missing brokers." : " All registered brokers are running.";
             error.detail +=
+                " A copy is also incomplete if segment files were removed from it."
                 " A disk that was removed from log.dirs, or a broker that was unregistered, may "
                 "have the rest: bring it back first. Or restore what is left with --accept-loss, "
                 "which also gives up the copies that return later.";

@@ -174,6 +174,8 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     if (listed && listed->whole && listed->instance == entry->instance && listed->end == log.end)
         log.entry = std::make_shared<const CatalogueEntry>(*std::move(listed));
     content.lacks_records = plan_load(log, segments).source == LoadPlan::Source::incomplete_files;
+    // A load from the files also verifies the last batches, which nothing has checked while the log was kept.
+    if (!content.lacks_records) log.entry.reset();
     co_return content;
 }
 
