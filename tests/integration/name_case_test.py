@@ -83,6 +83,8 @@ class NameCase(unittest.TestCase):
                 if deleted == "ORDERS":
                     connection.create_topic(deleted, 8)
                 produce(broker, deleted, [deleted])
+                # It reads all partitions. A log that is deleted before it exists would have no copy in the trash.
+                self.assertEqual(consume(broker, deleted), [deleted])
                 connection.delete_topic(deleted)
                 connection.create_topic(created, 8)
         produce(broker, "orders", ["orders"])

@@ -57,7 +57,8 @@ class Session:
         # Java omits one line end.
         output = NOISE.sub("", output).replace("active.Clearing", "active.\nClearing")
         for node in self.cluster.nodes:
-            output = output.replace(node.directory, f"/node{node.number}").replace(f":{node.port + 1}", ":PORT")
+            output = output.replace(node.directory, f"/node{node.number}")
+            output = re.sub(rf":{node.port + 1}\b", ":PORT", output)
         if mask:
             output = re.sub(mask, "#", output)
         if sort:
