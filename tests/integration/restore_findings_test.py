@@ -2,6 +2,7 @@
 """What a restore gives up is a finding, later records come back, and one topic returns to a running cluster."""
 
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
@@ -142,6 +143,7 @@ class Behind(RestoreCase):
         errors = self.come_back(node)
         self.assertIn("were reset just before the point: forward\n", errors)
         self.assertIn("have no earlier offset: new\n", errors)
+        self.assertRegex(errors, r"held back, and repeat their last input: .*assigned \(")
         self.assertEqual({group: positions(node, group).get("input") for group in expected}, expected)
         self.assertEqual(positions(node, "trimming"), {"trimmed": 50})
         self.assertEqual(do(node, f"{share} 10").split(), numbers(100, 110))
@@ -201,6 +203,26 @@ class LaterRecords(RestoreCase):
         first = next(point for point in points(node) if point["generation"] > points(node)[0]["generation"])
         self.come_back(node, "--at", str(first["time"]))
         assert_has_all()
+
+    def test_a_gap_in_the_later_records_is_named_and_not_counted(self):
+        node = self.broker()
+        create(node, "gap", [])
+        self.write(node, ["gap"], 0, 50)
+        at = ("--at", self.newest_point(node))
+        node.overrides.append(f"ottla.remote.storage={self.enterContext(tempfile.TemporaryDirectory())}")
+        node.restart("stop")
+        produce(node, "gap", numbers(50, 80))
+        delete_records(node, "gap", 80)
+        node.overrides.pop()
+        node.restart("stop")
+        self.write(node, ["gap"], 80, 90)
+        lose_disks(node)
+        listed = {str(point["time"]): point["findings"] for point in points(node, "--topic", "gap")}
+        self.assertEqual(listed[at[1]], "later records: gap (10 offsets)")
+        warning = r"warning: .* have a gap, .*: gap \(30 offsets\)"
+        self.assertRegex(self.dry_run(node, *at, "--reattach"), warning)
+        self.assertRegex(self.come_back(node, *at, "--reattach"), warning)
+        self.assertEqual(consume(node, "gap"), lines(0, 50, 10) + lines(80, 90, 10))
 
     def test_a_held_point_gets_the_later_records_of_the_partitions_that_lost_nothing(self):
         node = self.broker()
@@ -267,6 +289,24 @@ class OneTopic(RestoreCase):
         self.assertNotIn(b"warning", restore(drill, "--rehearse", "--topic", "small").stderr)
         topics = [row["topic"] for row in ask(self.enterContext(drill), "topic", "list")]
         self.assertEqual((topics, consume(drill, "small")), (["__remote_log_metadata", "small"], ["<small>"]))
+
+    def test_the_manual_keeps_records_that_are_past_their_retention(self):
+        live = self.broker("log.retention.check.interval.ms=3600000", "log.initial.task.delay.ms=3600000")
+        create(live, "orders", [])
+        produce(live, "orders", numbers(0, 100))
+        wait_for_backup(live, "orders")
+        do(live, "config alter topic orders --set retention.ms=1")
+        drill = Broker(*self.settings, "cluster.id=drill")
+        create(live, "marker", [])
+        wait_for_backup(live, "marker")
+        restore(drill, "--rehearse", "--topic", "orders")
+        self.enterContext(drill)
+        procedure = Procedure("Bring one topic back", MANUAL, LIVE=live.address, DRILL=drill.address, FACTOR=1)
+        do(drill, re.search(r"`ottla (config .*)`", procedure.steps[3])[1].replace("--bootstrap-server DRILL ", ""))
+        for step in (3, 4):
+            procedure.run(step)
+        settings = {row["setting"]: row["value"] for row in ask(live, "config", "describe", "topic", "orders")}
+        self.assertEqual((settings["retention.ms"], consume(live, "orders")), ("-1", numbers(0, 100)))
 
     def test_the_manual_brings_one_topic_back_into_a_running_cluster(self):
         live = self.enterContext(three_nodes(base=self.settings))

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A restore of an earlier point lets nobody in again."""
+"""A restore of an earlier point keeps the newest rights, and names each exception."""
 
 import itertools
 import unittest
 
-from harness import Broker
+from harness import Broker, cli
 from local_cluster import ask, wait_until
 from mirrors import do
 from restore_case import RestoreCase
@@ -67,6 +67,63 @@ class Rights(RestoreCase):
             "ignores that later user alice was removed", self.come_back(node, "--at", point, "--point-rights")
         )
         self.assertEqual((users(node), acls(node)), before)
+
+    def test_the_later_acl_changes_of_a_deleted_topic_are_named_and_a_deny_stays(self):
+        node = self.broker()
+        create(node, "sec", [])
+        do(node, "acl allow eve read topic:sec")
+        point = self.saved_point(node)
+        for command in ("remove --user eve", "deny mallory read topic:sec", "allow carol read topic:sec"):
+            do(node, f"acl {command}")
+        do(node, "topic delete sec")
+        self.saved_point(node)
+        self.assertRegex(
+            self.dry_run(node, "--at", point, "--point-rights"), "ignores that later an ACL was added: allow User:carol"
+        )
+        errors = self.come_back(node, "--at", point, "--reattach")
+        for text in ("removed: allow User:eve", "added: allow User:carol"):
+            self.assertIn(f"keeps the point's ACLs, so the restore ignores that later an ACL was {text}", errors)
+        self.assertIn("after the point, an ACL was added: deny User:mallory", errors)
+        self.assertEqual(acls(node), ["User:eve sec", "User:mallory sec"])
+
+    def test_a_later_topic_stays_protected_under_another_name_and_after_its_deletion(self):
+        node = self.broker("allow.everyone.if.no.acl.found=true")
+        for topic in ("pay", "wide"):
+            create(node, topic, [])
+        for rule in ("allow alice read topic:pay", "allow eve read topic:pay*", "allow * read topic:wi*"):
+            do(node, f"acl {rule}")
+        at = ("--at", self.saved_point(node), "--reattach")
+        do(node, "topic delete pay wide")
+        do(node, "acl remove --user eve topic:pay* --widen-access")
+        for rule in (
+            "allow bob read topic:pay topic:brief",
+            "deny mallory read topic:wide",
+            "allow dan read topic:wide-*",
+        ):
+            do(node, f"acl {rule}")
+        for topic in ("pay", "wide", "brief"):
+            create(node, topic, [])
+            produce(node, topic, ["second"])
+        wait_for_backup(node, "pay", "wide", "brief")
+        do(node, "topic delete brief")
+        do(node, "acl remove --user bob topic:brief --widen-access")
+        self.saved_point(node)
+        errors = self.come_back(node, *at)
+        topics = [row["topic"] for row in ask(node, "topic", "list")]
+        pay, wide = (next(one for one in topics if one.startswith(stem)) for stem in ("pay-", "wide-"))
+        self.assertIn(f"warning: the later topic pay comes back as {pay},", errors)
+        self.assertIn(f"an ACL covers {wide}, but did not cover wide: allow User:dan", errors)
+
+        def readers(topic):
+            names = ("alice", "bob", "eve", "mallory")
+            words = ("read", f"topic:{topic}", "--exit-code")
+            checks = {name: cli(node, "acl", "check", name, *words, check=False) for name in names}
+            return [name for name, done in checks.items() if done.returncode == 0]
+
+        self.assertEqual(
+            [readers(topic) for topic in ("pay", pay, wide, "brief")],
+            [["alice"], ["alice", "bob"], ["alice", "bob", "eve"], ["bob"]],
+        )
 
     def test_a_held_point_keeps_its_rights_against_stale_metadata(self):
         node, point = self.started()

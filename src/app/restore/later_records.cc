@@ -72,6 +72,7 @@ void append_records(RestoredPartition& partition,
         later.damage = first->key + " is missing or cut off";
     if (!later.damage.empty()) partition.missing = later.damage;
     std::erase_if(extents, is_missing);
+    if (from > partition.end()) partition.gaps.emplace_back(partition.end(), from);
     if (partition.end() == head.log_start && from > head.end) {
         head.log_start = head.end = from;
     } else if (from > partition.end()) {
@@ -115,6 +116,23 @@ Task<Status> append_links(PointReader& points,
     co_return Status();
 }
 
+/// Replaces the finding of later records by one for each range that the store has.
+void split_at_gaps(const std::vector<remote::LaterBackups::Link>& links,
+                   std::vector<remote::BackupFinding>& findings) {
+    const auto found = std::ranges::find(findings, remote::BackupFinding::Kind::later_records,
+                                         &remote::BackupFinding::kind);
+    if (found == findings.end()) return;
+    remote::BackupFinding range = *found;
+    findings.erase(found);
+    range.end = range.from;
+    for (const auto& [backup, is_whole] : links) {
+        if (backup->records_end() <= std::max(range.end, backup->log_start)) continue;
+        range.from = std::max(range.end, backup->log_start);
+        range.end = backup->records_end();
+        findings.push_back(range);
+    }
+}
+
 }  // namespace
 
 Result<std::string> add_partitions(RestorePlan& plan, const remote::RemotePartition& name) {
@@ -124,7 +142,10 @@ Result<std::string> add_partitions(RestorePlan& plan, const remote::RemotePartit
     constexpr size_t kMaxStemLength = 200;
     if (!known && plan.image.topic(topic))
         topic = fmt::format("{}-{}", topic.substr(0, kMaxStemLength), to_string(name.topic_id));
-    if (!known) TRY_STATUS(delta.replay(protocol::TopicRecord{topic, name.topic_id}));
+    if (!known) {
+        TRY_STATUS(delta.replay(protocol::TopicRecord{topic, name.topic_id}));
+        plan.added_topics[name.topic_id].old_name = name.topic;
+    }
     const auto& replicas =
         plan.image
             .partition(known ? std::string_view(topic) : remote::kMetadataTopic, PartitionIndex{0})
@@ -168,9 +189,12 @@ void LaterRecords::add(const ReadPoint& later, const StoreIndex& index) {
     const Settings settings = settings_at(*later.plan);
     for (const auto& [name, topic] : image.topics) {
         if (topics_.contains(topic->id)) continue;
-        topics_[topic->id] = {name, static_cast<int32_t>(topic->partitions.size()),
+        topics_[topic->id] = {name,
+                              static_cast<int32_t>(topic->partitions.size()),
                               image.config(metadata::ResourceType::topic, name),
-                              remote::coverage_of(image, settings, name), later.plan->point.time};
+                              remote::coverage_of(image, settings, name),
+                              later.plan->point.time,
+                              image.acls};
     }
 }
 
@@ -214,6 +238,7 @@ Status LaterRecords::prepare(RestorePlan& plan, Attach attach) const {
         TRY(const std::string name, add_partitions(plan, {topic.name, later.topic_id,
                                                           PartitionIndex{topic.partitions - 1}}));
         if (!is_new) continue;
+        plan.added_topics.at(later.topic_id).last_acls = topic.acls;
         // Its retention may be the mistake that the restore is to undo.
         metadata::ConfigValues config{
             {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
@@ -305,14 +330,30 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
     const int64_t max_lag_ms = remote::max_normal_lag_ms(
         metadata::with_dynamic(settings, plan.image.config(metadata::ResourceType::broker, "")));
     std::vector<remote::BackupFinding> findings;
-    const auto judge_one = [&](remote::PartitionEvidence& evidence) {
+    const auto judge_one = [&](remote::PartitionEvidence& evidence,
+                               const remote::PartitionBackup* own = nullptr) {
         evidence.reattaches = attach != Attach::none;
-        remote::judge_partition(evidence, max_lag_ms, findings);
+        std::vector<remote::BackupFinding> found;
+        remote::judge_partition(evidence, max_lag_ms, found);
+        if (evidence.later.end > evidence.end)
+            split_at_gaps(
+                backups_.after({evidence.topic_id, evidence.index}, plan.point.generation, own)
+                    .links,
+                found);
+        findings.insert(findings.end(), found.begin(), found.end());
     };
     for (const RestoredPartition& partition : plan.partitions) {
         remote::PartitionEvidence evidence = evidence_of(
             plan, partition, remote::coverage_of(plan.image, old, partition.name.topic), attach);
-        judge_one(evidence);
+        judge_one(evidence, partition.stored.get());
+        for (const auto& [from, end] : partition.gaps)
+            findings.push_back(
+                {.kind = remote::BackupFinding::Kind::left_out,
+                 .subject = partition.name.topic,
+                 .partition = partition.name.index,
+                 .from = from,
+                 .end = end,
+                 .reason = "have a gap, where records were deleted before their backup"});
     }
     for (remote::PartitionEvidence& evidence : later_partitions(plan)) judge_one(evidence);
     for (const auto& [name, what] : plan.abandoned) {

@@ -45,6 +45,7 @@ private:
         metadata::ConfigValues config;
         remote::Coverage coverage;
         WallTime seen_at;
+        decltype(metadata::MetadataImage::acls) acls;
     };
 
     [[nodiscard]] remote::LaterBackups::Continuation after(

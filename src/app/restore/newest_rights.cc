@@ -75,6 +75,24 @@ std::optional<remote::BackupName> last_trusted_point(const PointReader& points,
     return std::nullopt;
 }
 
+Status apply_rights(RestorePlan& plan, const RightsChanges& changes) {
+    metadata::MetadataDelta delta(plan.image);
+    for (const protocol::MetadataRecord& record : changes.records) {
+        TRY_STATUS(delta.replay(record));
+        plan.rights.records.push_back(record);
+    }
+    plan.image = delta.after();
+    return {};
+}
+
+void warn_of_ignored(RestoreContext& context,
+                     std::string_view why,
+                     const std::vector<std::string>& changes) {
+    for (const std::string& text : changes)
+        context.warn(fmt::format("{}, so the restore ignores that later {}", why,
+                                 printable(text, kMaxRightsLine)));
+}
+
 /// These may be stale or a mistake, but may also be a revocation that the operator has to repeat.
 Task<Status> warn_of_untaken_rights(RestoreContext& context,
                                     PointReader& points,
@@ -87,9 +105,9 @@ Task<Status> warn_of_untaken_rights(RestoreContext& context,
         newest.plan->image.scram_credentials = plan.image.scram_credentials;
         newest.plan->image.delegation_tokens = plan.image.delegation_tokens;
     }
-    for (const std::string& text : rights_changes(plan.image, newest.plan->image).texts)
-        context.warn(fmt::format("{}, so the restore ignores that later {}", why,
-                                 printable(text, kMaxRightsLine)));
+    const RightsChanges changes = rights_changes(plan.image, newest.plan->image);
+    warn_of_ignored(context, why, changes.texts);
+    warn_of_ignored(context, why, changes.ignored);
     co_return Status();
 }
 
@@ -113,17 +131,15 @@ Task<Status> take_newest_rights(RestoreContext& context,
                    .serial = source.point.serial,
                    .lost_secrets = source.lost_secrets,
                    .are_of_point = keeps_own};
-    RightsChanges changes = rights_changes(plan.image, source.image);
+    const RightsChanges changes = rights_changes(plan.image, source.image);
     if (!changes.texts.empty())
         context.inform(fmt::format(
             "the users, tokens and ACLs are those of {}; --point-rights takes the point's", time));
     for (const std::string& text : changes.texts)
         context.warn("after the point, " + printable(text, kMaxRightsLine));
-    metadata::MetadataDelta delta(plan.image);
-    for (const protocol::MetadataRecord& record : changes.records)
-        CO_TRY_STATUS(delta.replay(record));
-    plan.image = delta.after();
-    plan.rights.records = std::move(changes.records);
+    warn_of_ignored(context, "a topic that was deleted since keeps the point's ACLs",
+                    changes.ignored);
+    CO_TRY_STATUS(apply_rights(plan, changes));
     if (later.has_lost_metadata)
         context.warn(fmt::format(
             "the newer metadata is lost, so users, passwords, delegation tokens and ACLs are as of "
@@ -132,10 +148,14 @@ Task<Status> take_newest_rights(RestoreContext& context,
     for (const std::string& change : later.lost_changes)
         context.warn("the older metadata lacks " +
                      printable(remote::readable_change(change, password), kMaxRightsLine));
-    if (!last) co_return Status();
     const std::string_view why =
         keeps_own ? "--point-rights was given" : "the metadata after a held point may be stale";
-    co_return co_await warn_of_untaken_rights(context, points, plan, std::move(password), why);
+    if (last)
+        CO_TRY_STATUS(
+            co_await warn_of_untaken_rights(context, points, plan, std::move(password), why));
+    const RightsChanges added = added_topic_rights(plan, source.image, !last);
+    for (const std::string& text : added.texts) context.warn(printable(text, kMaxRightsLine));
+    co_return apply_rights(plan, added);
 }
 
 }  // namespace ottla::app::restore

@@ -27,12 +27,6 @@ namespace {
 constexpr int64_t kLeaderEpochJump = 10'000;
 constexpr int64_t kProducerIdJump = 1'000'000'000;
 
-Uuid hashed_id(std::string_view text) {
-    const std::string sum = security::digest(security::Hash::sha256, text);
-    return make_uuid(load_be<uint64_t>(as_bytes(sum).data()),
-                     load_be<uint64_t>(as_bytes(sum).data() + 8));
-}
-
 /// A broker that stays keeps its replicas, and each new one takes those of one that is gone.
 std::map<int32_t, int32_t> successors_of(const std::set<int32_t>& old_brokers,
                                          const std::set<int32_t>& brokers) {
@@ -116,6 +110,12 @@ const RestoredPartition* RestorePlan::find(const metadata::TopicPtr& topic, int3
 
 Uuid RestorePlan::directory_id(int32_t broker, size_t index) const {
     return hashed_id(fmt::format("{} {} {}", to_string(id), broker, index));
+}
+
+Uuid hashed_id(std::string_view text) {
+    const std::string sum = security::digest(security::Hash::sha256, text);
+    return make_uuid(load_be<uint64_t>(as_bytes(sum).data()),
+                     load_be<uint64_t>(as_bytes(sum).data() + 8));
 }
 
 Settings old_settings(const RestorePlan& plan) {

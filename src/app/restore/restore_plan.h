@@ -6,8 +6,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "controller/scram_credentials.h"
@@ -47,6 +50,8 @@ struct RestoredPartition {
     WallTime continued_at = kNoTimestamp;
     /// Why they have a gap, although the store has records behind it.
     std::string missing;
+    /// The first offset and the end of each range that was deleted before its backup.
+    std::vector<std::pair<Offset, Offset>> gaps;
 
     [[nodiscard]] bool is_copy() const {
         return head.kind == remote::PartitionBackup::Kind::batches;
@@ -75,6 +80,14 @@ struct RestoredRights {
     bool are_of_point = false;
 };
 
+/// A topic that was created after the point.
+struct AddedTopic {
+    /// The plan has another name for it if the point has a different topic of this name.
+    std::string old_name;
+    /// Of the newest point that has the topic, if any does.
+    std::optional<decltype(metadata::MetadataImage::acls)> last_acls;
+};
+
 struct RestorePlan {
     std::string cluster_id;
     remote::BackupName point;
@@ -90,6 +103,7 @@ struct RestorePlan {
     WallTime last_upload{0};
     /// With those that were deleted.
     std::set<Uuid> known_topics;
+    std::map<Uuid, AddedTopic> added_topics;
     /// Whole segments that do not come back.
     std::map<remote::RemotePartition, std::string> abandoned;
     /// The cluster-wide settings that the restore adds.
@@ -121,6 +135,8 @@ struct RestorePlan {
     [[nodiscard]] Uuid new_topic_id(const Uuid& old) const { return old == old_id() ? id : old; }
 };
 
+/// An id that every node computes alike.
+Uuid hashed_id(std::string_view text);
 /// The broker settings of the old cluster, as far as its metadata has them.
 Settings old_settings(const RestorePlan& plan);
 /// Those that were live or had a replica.

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <set>
+#include <utility>
 
+#include "base/uuid.h"
 #include "controller/access_rules.h"
 
 namespace ottla::app::restore {
@@ -18,8 +20,10 @@ public:
     DeletedTopics(const MetadataImage& point, const MetadataImage& later) {
         for (const auto& [name, topic] : later.topics) others_.insert(name);
         for (const auto& [name, topic] : point.topics) {
-            const metadata::TopicPtr now = later.topic(name);
-            if (now && now->id == topic->id) continue;
+            if (later.topic(topic->id)) {
+                others_.insert(name);
+                continue;
+            }
             deleted_.insert(name);
             others_.erase(name);
         }
@@ -49,17 +53,20 @@ void add_acl_changes(const MetadataImage& point, const MetadataImage& later, Rig
     for (const auto& [id, record] : point.acls) {
         const security::Acl acl = controller::acl_of(*record);
         before.insert(acl);
-        if (after.contains(acl) || deleted.are_all_of(acl)) continue;
-        found.records.emplace_back(protocol::RemoveAccessControlEntryRecord{id});
-        found.texts.push_back("an ACL was removed: " + to_string(acl));
+        if (after.contains(acl)) continue;
+        const bool is_ignored = deleted.are_all_of(acl);
+        if (!is_ignored) found.records.emplace_back(protocol::RemoveAccessControlEntryRecord{id});
+        (is_ignored ? found.ignored : found.texts)
+            .push_back("an ACL was removed: " + to_string(acl));
     }
     for (const auto& [id, record] : later.acls) {
         const security::Acl acl = controller::acl_of(*record);
-        if (before.contains(acl) ||
-            (acl.pattern != security::PatternType::prefixed && deleted.are_all_of(acl)))
-            continue;
-        found.records.emplace_back(*record);
-        found.texts.push_back("an ACL was added: " + to_string(acl));
+        if (before.contains(acl)) continue;
+        const bool is_ignored = acl.effect != security::Effect::deny &&
+                                acl.pattern != security::PatternType::prefixed &&
+                                deleted.are_all_of(acl);
+        if (!is_ignored) found.records.emplace_back(*record);
+        (is_ignored ? found.ignored : found.texts).push_back("an ACL was added: " + to_string(acl));
     }
 }
 
@@ -110,7 +117,82 @@ void add_token_changes(const MetadataImage& point,
     }
 }
 
+std::set<security::Acl> acls_covering(const decltype(MetadataImage::acls)& acls,
+                                      const std::string& topic) {
+    const security::AclFilter filter{.resource = security::ResourceType::topic,
+                                     .name = topic,
+                                     .pattern = security::PatternType::match};
+    std::set<security::Acl> found;
+    for (const auto& [id, record] : acls) {
+        security::Acl acl = controller::acl_of(*record);
+        if (filter.matches(acl)) found.insert(std::move(acl));
+    }
+    return found;
+}
+
+/// The ALLOWs on a deleted topic's name may be meant for its successor, so it gets those that it had last.
+std::set<security::Acl> acls_of(const AddedTopic& topic,
+                                const MetadataImage& later,
+                                bool takes_last) {
+    std::set<security::Acl> acls = acls_covering(later.acls, topic.old_name);
+    if (!takes_last) return acls;
+    const auto is_own = [&topic](const security::Acl& acl) {
+        return acl.pattern == security::PatternType::literal && acl.name == topic.old_name;
+    };
+    std::erase_if(acls, [&is_own](const security::Acl& acl) {
+        return is_own(acl) && acl.effect != security::Effect::deny;
+    });
+    for (const security::Acl& acl : acls_covering(*topic.last_acls, topic.old_name)) {
+        if (is_own(acl)) acls.insert(acl);
+    }
+    return acls;
+}
+
+protocol::AccessControlEntryRecord acl_record_of(const security::Acl& acl, const Uuid& topic_id) {
+    return {.id = hashed_id(to_string(topic_id) + to_string(acl)),
+            .resource_type = static_cast<int8_t>(acl.resource),
+            .resource_name = acl.name,
+            .pattern_type = static_cast<int8_t>(acl.pattern),
+            .principal = acl.principal,
+            .host = acl.host,
+            .operation = static_cast<int8_t>(acl.operation),
+            .permission_type = static_cast<int8_t>(acl.effect)};
+}
+
 }  // namespace
+
+RightsChanges added_topic_rights(const RestorePlan& plan,
+                                 const MetadataImage& later,
+                                 bool trusts_last) {
+    RightsChanges found;
+    for (const auto& [id, topic] : plan.added_topics) {
+        const std::string name = plan.image.topic(id)->name;
+        const bool is_renamed = name != topic.old_name;
+        const bool takes_last = trusts_last && topic.last_acls && !later.topic(id);
+        if (!is_renamed && !takes_last) continue;
+        const std::set<security::Acl> wanted = acls_of(topic, later, takes_last);
+        std::set<security::Acl> present = acls_covering(plan.image.acls, name);
+        if (is_renamed)
+            found.texts.push_back(fmt::format(
+                "the later topic {0} comes back as {1}, because the point has another topic {0}. "
+                "{2} ACL(s) of the old name apply to the new one",
+                topic.old_name, name, wanted.size()));
+        for (const security::Acl& acl : present) {
+            if (is_renamed && !wanted.contains(acl))
+                found.texts.push_back(fmt::format("an ACL covers {}, but did not cover {}: {}",
+                                                  name, topic.old_name, to_string(acl)));
+        }
+        for (security::Acl acl : wanted) {
+            if (present.contains(acl)) continue;
+            acl.name = name;
+            acl.pattern = security::PatternType::literal;
+            if (!present.insert(acl).second) continue;
+            found.records.emplace_back(acl_record_of(acl, id));
+            found.texts.push_back("a later topic keeps an ACL that it had: " + to_string(acl));
+        }
+    }
+    return found;
+}
 
 RightsChanges rights_changes(const MetadataImage& point, const MetadataImage& later) {
     RightsChanges found;

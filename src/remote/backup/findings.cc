@@ -269,20 +269,18 @@ std::vector<FindingText> describe_findings(std::span<const BackupFinding> findin
             return std::tuple(-one->age_ms, -one->offsets, std::string_view(one->name));
         });
         const std::string sentence = sentence_of(kind, reason, subjects.size());
-        if (kind == FindingKind::group_repeats) {
-            lines.push_back(
-                {fmt::format("{}, at most {}", sentence, age_text(subjects.front()->age_ms)),
-                 {},
-                 false});
-            continue;
-        }
+        // A healthy backup holds back every busy group.
+        constexpr size_t kMaxNormalNames = 5;
+        const bool is_warning = kind != FindingKind::group_repeats;
+        const size_t shown = is_warning ? max_names : std::min(max_names, kMaxNormalNames);
         std::vector<std::string> names;
-        for (const FindingSubject* subject : subjects | std::views::take(max_names))
+        for (const FindingSubject* subject : subjects | std::views::take(shown))
             names.push_back(subject->text());
-        if (subjects.size() > max_names) names.emplace_back("...");
+        if (subjects.size() > shown) names.emplace_back("...");
         const std::string list = fmt::format("{}", fmt::join(names, ", "));
         lines.push_back({fmt::format("{}: {}", sentence, list),
-                         fmt::format("{}: {}", kKindLabels.at(std::to_underlying(kind)), list)});
+                         fmt::format("{}: {}", kKindLabels.at(std::to_underlying(kind)), list),
+                         is_warning});
     }
     return lines;
 }
