@@ -153,7 +153,8 @@ Task<Status> take_newest_rights(RestoreContext& context,
     if (last)
         CO_TRY_STATUS(
             co_await warn_of_untaken_rights(context, points, plan, std::move(password), why));
-    const RightsChanges added = added_topic_rights(plan, source.image, !last);
+    const RightsChanges added =
+        added_topic_rights(plan.image, plan.added_topics, source.image, !last);
     for (const std::string& text : added.texts) context.warn(printable(text, kMaxRightsLine));
     co_return apply_rights(plan, added);
 }

@@ -10,14 +10,13 @@
 #include <string_view>
 #include <variant>
 
-#include "base/endian.h"
+#include "app/restore/hashed_id.h"
 #include "base/uuid.h"
 #include "metadata/backup.h"
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "remote/backup/saved_metadata.h"
 #include "remote/format/metadata_events.h"
-#include "security/crypto.h"
 
 namespace ottla::app::restore {
 
@@ -110,12 +109,6 @@ const RestoredPartition* RestorePlan::find(const metadata::TopicPtr& topic, int3
 
 Uuid RestorePlan::directory_id(int32_t broker, size_t index) const {
     return hashed_id(fmt::format("{} {} {}", to_string(id), broker, index));
-}
-
-Uuid hashed_id(std::string_view text) {
-    const std::string sum = security::digest(security::Hash::sha256, text);
-    return make_uuid(load_be<uint64_t>(as_bytes(sum).data()),
-                     load_be<uint64_t>(as_bytes(sum).data() + 8));
 }
 
 Settings old_settings(const RestorePlan& plan) {

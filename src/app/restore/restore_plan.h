@@ -6,13 +6,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "app/restore/rights.h"
 #include "controller/scram_credentials.h"
 #include "metadata/delta.h"
 #include "ottla/settings.h"
@@ -80,14 +79,6 @@ struct RestoredRights {
     bool are_of_point = false;
 };
 
-/// A topic that was created after the point.
-struct AddedTopic {
-    /// The plan has another name for it if the point has a different topic of this name.
-    std::string old_name;
-    /// Of the newest point that has the topic, if any does.
-    std::optional<decltype(metadata::MetadataImage::acls)> last_acls;
-};
-
 struct RestorePlan {
     std::string cluster_id;
     remote::BackupName point;
@@ -135,8 +126,6 @@ struct RestorePlan {
     [[nodiscard]] Uuid new_topic_id(const Uuid& old) const { return old == old_id() ? id : old; }
 };
 
-/// An id that every node computes alike.
-Uuid hashed_id(std::string_view text);
 /// The broker settings of the old cluster, as far as its metadata has them.
 Settings old_settings(const RestorePlan& plan);
 /// Those that were live or had a replica.

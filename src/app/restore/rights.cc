@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "app/restore/hashed_id.h"
 #include "base/uuid.h"
 #include "controller/access_rules.h"
 
@@ -161,17 +162,18 @@ protocol::AccessControlEntryRecord acl_record_of(const security::Acl& acl, const
 
 }  // namespace
 
-RightsChanges added_topic_rights(const RestorePlan& plan,
+RightsChanges added_topic_rights(const MetadataImage& restored,
+                                 const std::map<Uuid, AddedTopic>& topics,
                                  const MetadataImage& later,
                                  bool trusts_last) {
     RightsChanges found;
-    for (const auto& [id, topic] : plan.added_topics) {
-        const std::string name = plan.image.topic(id)->name;
+    for (const auto& [id, topic] : topics) {
+        const std::string name = restored.topic(id)->name;
         const bool is_renamed = name != topic.old_name;
         const bool takes_last = trusts_last && topic.last_acls && !later.topic(id);
         if (!is_renamed && !takes_last) continue;
         const std::set<security::Acl> wanted = acls_of(topic, later, takes_last);
-        std::set<security::Acl> present = acls_covering(plan.image.acls, name);
+        std::set<security::Acl> present = acls_covering(restored.acls, name);
         if (is_renamed)
             found.texts.push_back(fmt::format(
                 "the later topic {0} comes back as {1}, because the point has another topic {0}. "

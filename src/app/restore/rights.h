@@ -5,14 +5,23 @@
 // pure
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "app/restore/restore_plan.h"
 #include "metadata/image.h"
 #include "protocol/metadata_records.h"
 
 namespace ottla::app::restore {
+
+/// A topic that was created after the point.
+struct AddedTopic {
+    /// The plan has another name for it if the point has a different topic of this name.
+    std::string old_name;
+    /// Of the newest point that has the topic, if any does.
+    std::optional<decltype(metadata::MetadataImage::acls)> last_acls;
+};
 
 struct RightsChanges {
     /// They give the point's image the later rights.
@@ -25,9 +34,10 @@ struct RightsChanges {
 
 RightsChanges rights_changes(const metadata::MetadataImage& point,
                              const metadata::MetadataImage& later);
-/// The ACLs that protect the plan's added topics as they were, although they have another name or were
-/// deleted since. The plan already has the rights of `later`. `trusts_last`: `last_acls` may be used.
-RightsChanges added_topic_rights(const RestorePlan& plan,
+/// The ACLs that protect the added topics as they were, although they have another name or were
+/// deleted since. `restored` already has the rights of `later`. `trusts_last`: `last_acls` may be used.
+RightsChanges added_topic_rights(const metadata::MetadataImage& restored,
+                                 const std::map<Uuid, AddedTopic>& topics,
                                  const metadata::MetadataImage& later,
                                  bool trusts_last);
 
