@@ -125,6 +125,67 @@ class NothingLeftOut(Views):
         expect_all_counted()
         self.screenshots("tail")
 
+    def recreate(self, topic, counts):
+        """Gives the new topic so many records in each partition."""
+        self.connect(1).delete_topic(topic)
+
+        def is_gone(node):
+            url = f"{self.origin}/api/calls/Metadata?node={node}"
+            return not self.page.request.post(url, data={"topics": [{"name": topic}]}).json()["topics"][0]["partitions"]
+
+        wait_until(lambda: all(map(is_gone, (1, 2, 3))))
+        leaders = self.create(topic, len(counts))
+        for partition, count in enumerate(counts):
+            self.write(leaders, topic, partition, [b"second"] * count)
+
+    def test_the_tail_and_a_search_start_over_in_a_topic_that_was_created_again(self):
+        leaders = self.create("reborn", 2)
+        for partition in range(2):
+            self.write(leaders, "reborn", partition, [b"first"] * 40)
+        self.open_tail("reborn")
+        values = self.page.locator("button.record .value")
+        # The tail does not see that the topic is missing. One new end is below its position, and one is above.
+        held = self.fault("Metadata", "hang", times=None)
+        held.wait(2)
+        self.recreate("reborn", [25, 60])
+        held.end()
+        self.see("deleted and created again", "85 records · live · 85 new: 85 shown, 0 skipped")
+        expect(values).to_have_text(["second"] * 85)
+
+        self.press("Live tail")
+        self.fill({"Search": "second"}, "Search", "50 records")
+        expect(self.page.get_by_text("deleted and created again")).to_have_count(0)
+        self.recreate("reborn", [1, 2, 3])
+        self.press("Load more")
+        self.see("The search has started over", "6 records · 6 searched")
+
+        # The topic changes between a search's Metadata request and its first read.
+        held = self.fault("Records", "hang", times=None)
+        self.press("Search")
+        held.wait()
+        self.recreate("reborn", [4, 4, 4])
+        held.end()
+        self.see("The search has started over", "12 records · 12 searched")
+
+    def test_the_tail_continues_from_an_end_that_went_back(self):
+        leaders = self.create("cut")
+        self.write(leaders, "cut", 0, [b"record"] * 10)
+        self.open_tail("cut")
+        is_truncated = True
+
+        def truncate(route):
+            body = route.fetch().json()
+            if is_truncated and route.request.post_data_json["topics"][0]["partitions"][0]["timestamp"] == -1:
+                body["topics"][0]["partitions"][0]["offset"] = 4
+            route.fulfill(json=body)
+
+        self.page.route("**/api/calls/ListOffsets*", truncate)
+        self.addCleanup(self.page.unroute_all, behavior="ignoreErrors")
+        self.see("Partition 0 was truncated to offset 4", "4 records · live")
+        is_truncated = False
+        self.see("about 6 new: 6 shown")
+        expect(self.page.locator("button.record .offset")).to_have_text([str(at) for at in range(9, -1, -1)])
+
     def test_a_search_finds_what_the_page_shows(self):
         leaders = self.create("people", 3)
         values = [json.dumps({"name": "Müller 😀", "customer": {"id": 987654}}), '{"path":"a\\/b","paid":"true"}',

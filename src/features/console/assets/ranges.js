@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads ranges of offsets from the partitions' leaders. The result says how far each one got, so that a caller moves its
 // position only past what it has received.
+//
+// Invariant: a query reads only the topic whose id it saw first. Its offsets mean nothing in a new topic of that name.
 
-import { ApiError, call, chunks, groupBy } from "./api.js";
+import { ApiError, call, chunks, groupBy, partitionsOf as partitionsIn } from "./api.js";
 
 /** @typedef {import("./scan.js").Query} Query */
 /** @typedef {{partition: number, leader: number, offset: number, end: number}} Range */
@@ -20,12 +22,18 @@ import { ApiError, call, chunks, groupBy } from "./api.js";
 
 export const NO_LEADER = "it has no reachable leader";
 
+export class TopicRecreated extends Error {}
+
 /**
- * @param {import("./api.js").Cluster} cluster
+ * Sets the query's topic id the first time, and throws TopicRecreated if the topic has another one later.
  * @param {Query} query
  */
-export async function partitionsOf(cluster, { topic, partition }) {
-  return (await cluster.partitions([topic])).filter((one) => partition === undefined || one.partition === partition);
+export async function partitionsOf(query) {
+  const [topic] = (await call("Metadata", { topics: [{ name: query.topic }] })).topics;
+  if (!topic?.partitions.length) return [];
+  query.topicId ??= topic.topicId;
+  if (query.topicId !== topic.topicId) throw new TopicRecreated();
+  return partitionsIn(topic).filter(({ partition }) => query.partition === undefined || partition === query.partition);
 }
 
 /**
@@ -42,11 +50,13 @@ export function checkReadable({ topic }) {
  * @param {(Range & Reading)[]} readings of one leader
  * @param {object} options more parameters of the call
  */
-async function advance({ topic, search, conditions, isCommitted }, readings, options) {
+async function advance({ topic, topicId, search, conditions, isCommitted }, readings, options) {
   const [{ leader }] = readings;
   const partitions = readings.map(({ partition, next, end }) => ({ partition, offset: next, end }));
   const isolation = isCommitted ? "read_committed" : "read_uncommitted";
-  const result = await call("Records", { topic, search, conditions, partitions, isolation, ...options }, leader);
+  const previewed = [{ topic, id: topicId }]; // The leader refuses the call if its topic has another id.
+  const params = { topic, previewed, search, conditions, partitions, isolation, ...options };
+  const result = await call("Records", params, leader);
   if (conditions.length && result.partitions[0].unreadable === undefined)
     throw new ApiError(`Broker ${leader} runs a version without JSON filters.`);
   if (readings.every(({ next }, at) => result.partitions[at].next <= next && !result.partitions[at].error))

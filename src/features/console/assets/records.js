@@ -6,6 +6,7 @@ import { h, route, show } from "./dom.js";
 import { count, decode, plural, ranges, time, timeInSeconds } from "./format.js";
 import { parseFilter, parseInteger, parseTime } from "./input.js";
 import { attempt } from "./page.js";
+import { TopicRecreated } from "./ranges.js";
 import { openRecord, recordRow } from "./record.js";
 import { Scan } from "./scan.js";
 import { Tail } from "./tail.js";
@@ -69,6 +70,8 @@ class RecordBrowser {
   /** @type {Tail | undefined} it begins when the scan has read the newest records */
   tail;
   isOld = false;
+  /** Whether the scan or the tail has started over, because the topic was deleted and created again. */
+  isRecreated = false;
 
   /**
    * @param {import("./page.js").Page} page
@@ -212,8 +215,17 @@ class RecordBrowser {
     if (isNewUrl && location.hash !== this.url()) history.pushState(null, "", this.url());
     this.wanted = PAGE;
     this.failures = [];
-    this.isComplete = this.hasFailed = false;
+    this.isComplete = this.hasFailed = this.isRecreated = false;
     this.read();
+  }
+
+  /** Drops all that was read from a deleted topic, and returns a scan of the new one that has not begun. */
+  startOver() {
+    const { query } = /** @type {Scan} */ (this.scan);
+    this.scan = new Scan({ ...query, topicId: undefined });
+    this.wanted = PAGE;
+    this.isRecreated = true;
+    return this.scan;
   }
 
   /** Reads the next page, or goes on with one that was paused or has failed. */
@@ -225,12 +237,21 @@ class RecordBrowser {
     this.draw();
     /** @type {boolean | undefined} */
     let isComplete;
+    const onProgress = () => {
+      scan.isCancelled ||= !this.page.isOpen;
+      if (!scan.isCancelled) this.draw();
+    };
     const load = async (/** @type {import("./api.js").Cluster} */ cluster) => {
       if (!scan.ends) await this.listPartitions(cluster);
-      isComplete = await scan.fill(cluster, this.wanted, () => {
-        scan.isCancelled ||= !this.page.isOpen;
-        if (!scan.isCancelled) this.draw();
-      });
+      try {
+        isComplete = await scan.fill(cluster, this.wanted, onProgress);
+      } catch (error) {
+        if (!(error instanceof TopicRecreated)) throw error;
+        if (scan.isCancelled) return;
+        scan.isCancelled = true;
+        this.startOver();
+        this.read();
+      }
     };
     const failures = await attempt(load, this.page.session.nodeId);
     if (scan.isCancelled) return;
@@ -246,7 +267,19 @@ class RecordBrowser {
   async follow(cluster) {
     if (!this.isTailing || this.isBusy || !this.scan) return;
     if (!this.tail) return void this.read();
-    await this.tail.follow(cluster).finally(() => this.draw());
+    const { tail } = this;
+    try {
+      await tail.follow(cluster);
+    } catch (error) {
+      if (!(error instanceof TopicRecreated)) throw error;
+      if (tail.isStopped) return;
+      this.tail = new Tail(this.startOver(), []);
+      this.isComplete = true;
+      await this.listPartitions(cluster);
+      await this.follow(cluster);
+    } finally {
+      this.draw();
+    }
   }
 
   /**
@@ -296,6 +329,8 @@ class RecordBrowser {
     show(
       this.problems,
       failures.map((failure) => failure.cloneNode(true)),
+      this.isRecreated && recreationNotice(this.tail ? "tail" : "search"),
+      this.tail && truncationNotice(this.tail),
       errors.slice(0, 3), // The status counts all.
     );
     const keyLengths = shown
@@ -315,6 +350,23 @@ class RecordBrowser {
     show(this.more, this.hasFailed ? "Try again" : "Load more");
     this.more.hidden = this.isBusy || this.isTailing || Boolean(this.tail) || !hasMore;
   }
+}
+
+/** @param {"tail" | "search"} reader */
+function recreationNotice(reader) {
+  const text = `The deleted topic's records are no longer shown. The ${reader} has started over in the new topic.`;
+  return notice("warn", "This topic was deleted and created again", text);
+}
+
+/** @param {Tail} tail */
+function truncationNotice({ truncations }) {
+  if (truncations.size === 0) return false;
+  const [[partition, end]] = truncations;
+  const title =
+    truncations.size === 1
+      ? `Partition ${partition} was truncated to offset ${end}`
+      : `Partitions ${ranges([...truncations.keys()])} were truncated`;
+  return notice("warn", title, "The removed records are no longer shown. The tail has continued from the new end.");
 }
 
 /** @param {Tail} tail */

@@ -23,6 +23,7 @@ import { checkReadable, NO_LEADER, partitionsOf, readRanges } from "./ranges.js"
 /**
  * @typedef {object} Query
  * @property {string} topic
+ * @property {string} [topicId] once the topic has been found
  * @property {number} [partition]
  * @property {"newest" | "oldest" | "offset" | "time"} from
  * @property {number} position the offset or the time
@@ -89,7 +90,7 @@ export class Scan {
    * @param {() => void} onProgress
    */
   async fill(cluster, wanted, onProgress) {
-    const partitions = await partitionsOf(cluster, this.query);
+    const partitions = await partitionsOf(this.query);
     if (!this.ends) await this.#open(cluster, partitions);
     const leaders = new Map(partitions.map(({ partition, leader }) => [partition, leader]));
     for (const cursor of this.#cursors) cursor.leader = leaders.get(cursor.partition) ?? cursor.leader;
@@ -142,6 +143,8 @@ export class Scan {
         ((isOnePartition ? 0 : a.timestamp - b.timestamp) || a.offset - b.offset || a.partition - b.partition),
     );
     const failed = readings.find(({ failure, leader }) => failure && leader >= 0);
-    if (failed) throw failed.failure;
+    if (!failed?.failure) return;
+    if (!failed.failure.isNoResponse) await partitionsOf(this.query); // It throws if the cause is a new topic.
+    throw failed.failure;
   }
 }

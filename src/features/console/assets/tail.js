@@ -44,11 +44,13 @@ export class Tail {
   isStopped = false;
   /** @type {Map<number, string>} by partition */
   errors = new Map();
+  /** @type {Map<number, number>} the offset to which a partition's end last went back */
+  truncations = new Map();
   /** @type {Map<number, number | undefined>} by partition; undefined if it has been offline from the start */
   #positions;
 
   /**
-   * @param {import("./scan.js").Scan} scan the tail begins where that ends
+   * @param {import("./scan.js").Scan} scan the tail begins where that ends, or at offset 0 if that has not begun
    * @param {KafkaRecord[]} records those that are already in view
    */
   constructor({ query, isSearch, ends }, records) {
@@ -63,7 +65,7 @@ export class Tail {
    * @param {import("./api.js").Cluster} cluster
    */
   async follow(cluster) {
-    const partitions = await partitionsOf(cluster, this.query);
+    const partitions = await partitionsOf(this.query);
     /** @type {Map<number, string>} */
     const errors = new Map();
     const arrivals = await this.#findArrivals(cluster, partitions, errors);
@@ -85,17 +87,8 @@ export class Tail {
     this.errors = errors;
     const fatal = readings.find(({ failure }) => failure?.isDenied || failure?.isNoResponse)?.failure;
     if (fatal) throw fatal;
-    if (readings.length === 0) await this.#checkTopic(partitions.length === 0);
+    if (readings.length === 0) await checkReadable(this.query);
     await this.#refreshOpen(partitions);
-  }
-
-  /** @param {boolean} isMissing from the metadata */
-  async #checkTopic(isMissing) {
-    await checkReadable(this.query).catch((error) => {
-      // A new topic of that name starts at offset 0.
-      if (isMissing && !error.isDenied && !error.isNoResponse) this.#positions.clear();
-      throw error;
-    });
   }
 
   /**
@@ -122,6 +115,8 @@ export class Tail {
       // Its earlier end is unknown, or its log was truncated.
       this.#positions.set(partition, end);
       this.isExact = false;
+      if (from !== undefined) this.truncations.set(partition, end);
+      this.records = this.records.filter((record) => record.partition !== partition || record.offset < end);
       return [];
     });
   }
