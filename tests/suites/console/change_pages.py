@@ -16,7 +16,7 @@ from messages import Connection
 from playwright.sync_api import expect
 from shop import now
 from three_nodes import ThreeNodes
-from wire import record, seal
+from wire import batch, record, seal
 
 NOTHING, PARTLY, UNKNOWN = "Nothing was changed", "Partly done", "This may have been done"
 TOPIC_NAME, ITS_NAME = "Type the topic's name to confirm", "Type its name to confirm"
@@ -187,13 +187,33 @@ class Flow(Changes):
         self.fault("DeleteRecords", "refuse",
                    when=lambda body: body["topics"][0]["partitions"][0]["partitionIndex"] == 2)
         self.fill({TOPIC_NAME: "wide"}, "Delete")
-        self.ends(PARTLY, "Done: wide-0, wide-1.")
+        self.ends(PARTLY, "Done: wide-0, wide-1.", "Not done: wide-2.")
         self.screenshots("outcome-partly")
         self.assertEqual(self.column("log_start", "topic", "describe", "wide"), [2, 2, 0])
         self.preview(["acls"], re.compile("^Edit: .*User:eve"), {"Operation": "Write"})
         self.fault("DeleteAcls", "fail")
         self.press("Save")
         self.ends(UNKNOWN, "Done: the new ACL.", "Not confirmed: the deletion of the old ACL.")
+
+    def test_an_unknown_outcome_names_the_parts_that_were_never_sent(self):
+        self.topic("many", 14)
+        self.do("group", "reset-offsets", "all", "--topic", "many", "--to-earliest", "--execute")
+        self.topic("three", 3, 1)
+        self.do("acl", "allow", "dan", "read", "topic:three")
+        self.open(self.node)
+        self.preview(["topics", "three"], "Delete records", {"Delete": "end"}, "3 records in 3 partitions")
+        self.fault("DeleteRecords", "lose", when=lambda body: body["topics"][0]["partitions"][0]["partitionIndex"] == 1)
+        self.fill({TOPIC_NAME: "three"}, "Delete")
+        self.ends(UNKNOWN, "Done: three-0.", "Not confirmed: three-1.", "Not done: three-2.")
+        self.assertEqual(self.column("log_start", "topic", "describe", "three"), [1, 1, 0])
+        self.preview(["groups", "all"], "Reset offsets", {"Reset to": "end"}, "and skip")
+        self.fault("OffsetCommit", "fail")
+        self.press("Reset")
+        self.ends(UNKNOWN, "Not confirmed: partitions 0-13 of many.")
+        self.preview(["acls"], re.compile("^Edit: .*User:dan"), {"Operation": "Write"})
+        self.fault("CreateAcls", "lose")
+        self.press("Save")
+        self.ends(UNKNOWN, "Not confirmed: the new ACL.", "Not done: the deletion of the old ACL.")
 
     def test_a_subject_says_why_it_would_get_no_version(self):
         def message(*fields):
@@ -259,6 +279,59 @@ class Previews(Changes):
         self.ends("Done", "3 days (259200000)")
         self.screenshots("outcome-done")
 
+    def produce_old(self, topic, count):
+        """The records are 9 days old."""
+        port = self.cluster.nodes[self.column("leader", "topic", "describe", topic)[0] - 1].port
+        records = batch([b"x"] * count, now() - 9 * 86_400_000)
+        with contextlib.closing(Connection(port)) as leader:
+            leader.succeed("Produce", 7, {
+                "transactional_id": None, "acks": -1, "timeout_ms": 30_000,
+                "topic_data": [{"name": topic, "partition_data": [{"index": 0, "records": records}]}]})
+
+    def preview_removal(self, topic, name, *texts):
+        self.begin(["topics", topic, "settings"], f"Edit {name}")
+        self.page.get_by_label("Remove the override").check()
+        self.fill({}, "Preview")
+        self.see(*texts, TOPIC_NAME, within="dialog")
+
+    def test_removing_an_override_shows_what_the_default_deletes_or_that_it_is_unknown(self):
+        self.topic("forever", 1, 0, "retention.ms=-1")
+        self.produce_old("forever", 5)
+        self.open(self.node)
+        self.preview_removal("forever", "retention.ms", "7 days (604800000), the default",
+                             "5 records of forever will be lost for good")
+        self.do("config", "alter", "broker", "3", "--set", "log.retention.ms=2592000000")
+        self.addCleanup(self.do, "config", "alter", "broker", "3", "--unset", "log.retention.ms")
+        self.fill({TOPIC_NAME: "forever"}, "Remove the override")
+        self.ends(NOTHING, "retention.ms of forever on broker 3 has changed")
+        self.see("on broker 3: 30 days", "5 records of forever will be lost for good", within="dialog")
+        self.fault("DescribeConfigs", "refuse", times=None, when=lambda body: body["resources"][0]["resourceType"] == 4)
+        self.preview_removal("forever", "retention.ms", "cannot tell which value will apply")
+
+    def test_a_setting_gets_a_new_preview_if_it_would_now_lose_records(self):
+        self.open(self.node)
+        policy, hour = "cleanup.policy=delete", "retention.ms=3600000"
+        for topic, edited, meanwhile in (("first", policy, hour), ("second", hour, policy), ("late", hour, None)):
+            with self.subTest(topic):
+                self.topic(topic, 1, 0, "retention.ms=-1", *(["cleanup.policy="] if meanwhile else []))
+                if meanwhile:
+                    self.produce_old(topic, 300)
+                name, value = edited.split("=")
+                self.preview(["topics", topic, "settings"], f"Edit {name}", {"Value": value}, "Afterwards")
+                expect(self.page.get_by_label(TOPIC_NAME)).to_have_count(0)
+                if meanwhile:
+                    self.do("config", "alter", "topic", topic, "--set", meanwhile)
+                else:
+                    self.produce_old(topic, 300)
+                self.press("Save")
+                self.ends(NOTHING, f"{meanwhile.split('=')[0]} of {topic}" if meanwhile else "can now lose records")
+                self.see(f"300 records of {topic} will be lost for good", TOPIC_NAME, within="dialog")
+                self.assertEqual(self.column("log_start", "topic", "describe", topic), [0])
+        self.screenshots("preview-again")
+        self.page.get_by_label(TOPIC_NAME).fill("late")
+        self.confirm("Save")
+        self.ends("Done", "(3600000)")
+
     def test_a_hidden_value_stays_and_overrides_are_removed_where_they_are_set(self):
         secret = "listener.name.plaintext.ssl.key.password"
         self.do("config", "alter", "broker", "1", "--set", f"{secret}=hush")
@@ -292,6 +365,7 @@ class Previews(Changes):
                 (["topics", "keyed"], "Delete records", {"Delete": "end"}, "cleanup.policy includes delete"),
                 (["topics", "keyed"], "Produce record", {"Value": "v"}, "without a key"),
                 (["topics", "keyed", "settings"], "Edit segment.ms", {"Value": "-5"}, "segment.ms"),
+                (["topics", "keyed", "settings"], "Edit retention.ms", {"Value": ""}, "retention.ms=: must be"),
                 (["topics", "guarded"], "Delete topic", None, "ottla.deletion.protection"),
                 (["topics", "guarded"], "Delete records", {"Delete": "end"}, "ottla.deletion.protection"),
                 (["topics", "guarded", "settings"], "Edit retention.ms", {"Value": "7"}, "ottla.deletion.protection"),
@@ -342,10 +416,10 @@ class Redrives(Changes):
         self.take_down(self.cluster.nodes[2])
         wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 2)
         self.open(self.node)
-        for count, outcome in ((5, PARTLY), (2, NOTHING)):
+        for count, outcome, rest in ((5, PARTLY, "Not done: the other 2 records."), (2, NOTHING, "not saved")):
             self.preview(["groups", "known"], "Redrive", {})
             self.press(f"Send {count} records")
-            self.ends(outcome, "in-sync replicas")
+            self.ends(outcome, "in-sync replicas", rest)
         self.cluster.nodes[2].start()
         wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 3)
         self.preview(["groups", "known"], "Redrive", {})

@@ -12,6 +12,7 @@ import { badge, button, definitions, field, notice, rowButton, select } from "./
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
 
+const [NEW_PART, OLD_PART] = ["the new ACL", "the deletion of the old ACL"];
 const SECURITY_DISABLED = 54;
 const BROKER_SETTINGS = 4;
 const RESOURCES = ["Unknown", "Any", "Topic", "Group", "Cluster", "Transactional id", "Delegation token", "User"];
@@ -85,7 +86,7 @@ function deleteAcl(tally, { resourceType, resourceName, patternType, principal, 
     if (checked(result).matchingAcls.length === 0) throw new ApiError("This ACL does not exist any more.");
     return result.matchingAcls;
   };
-  return tally.send("DeleteAcls", { filters: [filter] }, { parts: ["the deletion of the old ACL"], results });
+  return tally.send("DeleteAcls", { filters: [filter] }, { parts: [OLD_PART], results });
 }
 
 /** @returns {Promise<Message[] | undefined>} nothing if the cluster has no authorizer */
@@ -237,9 +238,10 @@ async function planAcls(page, basis, old, added) {
   const lines = [...(added ? [["Add", sentence(added)]] : []), ...(old ? [["Delete", sentence(old)]] : [])];
   return {
     verb: added ? "Save" : "Delete",
+    parts: [...(added ? [NEW_PART] : []), ...(old ? [OLD_PART] : [])],
     preview: [definitions(lines), lockoutWarning(page, ...[old, added].filter((acl) => acl !== undefined)), warning],
     apply: async (tally) => {
-      if (added) await tally.send("CreateAcls", request, { parts: ["the new ACL"], results: (all) => all.results });
+      if (added) await tally.send("CreateAcls", request, { parts: [NEW_PART], results: (all) => all.results });
       if (old) await deleteAcl(tally, old);
       return { text: `The ACL was ${old && added ? "replaced" : old ? "deleted" : "added"}.` };
     },

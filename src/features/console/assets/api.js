@@ -83,8 +83,7 @@ export class ApiError extends Error {
    * @param {boolean} isDenied
    */
   constructor(message, isDenied = false) {
-    // A leading "orders-1:" is a name.
-    super((/^\S+-\d+\b/.test(message) ? message : capitalized(message)) + (/[.?]$/.test(message) ? "" : "."));
+    super(capitalized(message) + (/[.?]$/.test(message) ? "" : "."));
     this.isDenied = isDenied;
   }
 }

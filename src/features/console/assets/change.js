@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The one flow of every change: a form, a preview, and an outcome.
 //
-// A plan reads through a `Basis`, which checks again before the change that nothing it has read is different. The change
-// writes through a `Tally`, from which the outcome follows: done, nothing changed, partly done, or unknown.
+// A plan reads through a `Basis`, which checks again before the change that nothing it has read is different; if it
+// is, the user gets a new preview. The change writes through a `Tally`, from which the outcome follows: done, nothing
+// changed, partly done, or unknown.
 // Invariant: the user sees the outcome also if the dialog or the session has gone by then.
 
-import { ApiError, call, checked, chunks, currentToken, errorOf, partitionsOf } from "./api.js";
+import { ApiError, call, checked, chunks, currentToken, errorOf, groupBy, partitionsOf } from "./api.js";
 import { h, show } from "./dom.js";
-import { count } from "./format.js";
+import { ranges } from "./format.js";
 import { InputError } from "./input.js";
 import { requireRights } from "./rights.js";
 import { button, field, form, notice, openDialog } from "./widgets.js";
@@ -20,12 +21,16 @@ import { button, field, form, notice, openDialog } from "./widgets.js";
  * @property {string} verb
  * @property {[label: string, name: string] | false} [confirmation] a name that the user has to type
  * @property {(tally: Tally) => Promise<Result>} apply does exactly what the preview says
+ * @property {string[]} [parts] all that `apply` changes; required if it sends more than one request
  * @property {string} [ifUnknown] how to find out whether it was done
  */
 /** @typedef {{text: Children, route?: string}} Result what was done, and the page that shows it */
 
 const UNCHANGED = "Nothing was changed";
-const MAX_NAMED_PARTS = 12;
+const MAX_LISTED_PARTS = 12;
+
+/** The preview no longer says what the change would do. */
+export class StalePreview extends ApiError {}
 
 /** What a preview rests on. */
 export class Basis {
@@ -47,9 +52,15 @@ export class Basis {
     const value = await load();
     const seen = JSON.stringify(essence(value));
     this.#checks.push(async () => {
-      if (JSON.stringify(essence(await load())) !== seen) throw new ApiError(`${what} has changed since the preview.`);
+      if (JSON.stringify(essence(await load())) !== seen)
+        throw new StalePreview(`${what} has changed since the preview.`);
     });
     return value;
+  }
+
+  /** @param {() => Promise<void>} check runs before the change, and throws a `StalePreview` to refuse it */
+  require(check) {
+    this.#checks.push(check);
   }
 
   /**
@@ -70,9 +81,9 @@ export class Basis {
     this.#checks.push(async () => {
       for (const { name, topicId, partitions } of await load()) {
         if (topicId !== this.topicIds.get(name))
-          throw new ApiError(`The topic ${name} was deleted and created again since the preview.`);
+          throw new StalePreview(`The topic ${name} was deleted and created again since the preview.`);
         if (partitions.length !== counts.get(name))
-          throw new ApiError(`The topic ${name} has got more partitions since the preview.`);
+          throw new StalePreview(`The topic ${name} has got more partitions since the preview.`);
       }
     });
     return topics.flatMap(partitionsOf);
@@ -83,20 +94,37 @@ export class Basis {
   }
 }
 
+/**
+ * Names every part. A long list has the partitions of each topic as ranges.
+ * @param {string[]} parts
+ */
+function partsText(parts) {
+  if (parts.length <= MAX_LISTED_PARTS) return parts.join(", ");
+  const byTopic = [...groupBy(parts, (part) => part.replace(/-\d+$/, ""))].map(([topic, some]) => {
+    const numbers = some.map((part) => Number(part.slice(topic.length + 1)));
+    return some.length === 1 ? some[0] : `partitions ${ranges(numbers)} of ${topic}`;
+  });
+  return byTopic.join("; ");
+}
+
 /** Sends the requests of a change, and keeps account of its parts. */
 export class Tally {
   /** @type {string[]} */
   done = [];
   /** @type {string[]} */
   unknown = [];
+  /** @type {Set<string>} every part, also those that were refused or never sent */
+  parts;
   #basis;
 
   /**
    * @param {Basis} basis
    * @param {(text: string) => void} showProgress
+   * @param {string[]} parts
    */
-  constructor(basis, showProgress) {
+  constructor(basis, showProgress, parts = []) {
     this.#basis = basis;
+    this.parts = new Set(parts);
     this.showProgress = showProgress;
   }
 
@@ -112,6 +140,7 @@ export class Tally {
    */
   async send(name, params, { parts, results = (response) => [response], node, topics }) {
     const { topicIds, token } = this.#basis;
+    for (const part of parts) this.parts.add(part);
     if (token !== currentToken()) throw new ApiError("Another tab has logged in or out.");
     const previewed = (topics ?? [...topicIds.keys()]).map((topic) => ({ topic, id: topicIds.get(topic) }));
     let response;
@@ -139,14 +168,14 @@ export class Tally {
    * @param {string} ifUnknown
    */
   failure({ message }, ifUnknown = "Check whether it has taken effect before you try again.") {
-    const line = (/** @type {string} */ label, /** @type {string[]} */ parts) => {
-      const rest = parts.length > MAX_NAMED_PARTS ? ` and ${count(parts.length - MAX_NAMED_PARTS)} more` : "";
-      return parts.length > 0 && h("span", "reason", `${label}: ${parts.slice(0, MAX_NAMED_PARTS).join(", ")}${rest}.`);
-    };
-    const [done, unknown] = [line("Done", this.done), line("Not confirmed", this.unknown)];
-    if (unknown)
-      return notice("warn", "This may have been done", message, done, unknown, h("span", "reason", ifUnknown));
-    if (done) return notice("warn", "Partly done", message, done, h("span", "reason", "The rest was not changed."));
+    const line = (/** @type {string} */ label, /** @type {string[]} */ parts) =>
+      parts.length > 0 && h("span", "reason", `${label}: ${partsText(parts)}.`);
+    const reached = new Set([...this.done, ...this.unknown]);
+    const rest = [...this.parts].filter((part) => !reached.has(part));
+    const lines = [line("Done", this.done), line("Not confirmed", this.unknown), line("Not done", rest)];
+    if (this.unknown.length > 0)
+      return notice("warn", "This may have been done", message, ...lines, h("span", "reason", ifUnknown));
+    if (this.done.length > 0) return notice("warn", "Partly done", message, ...lines);
     return notice("bad", UNCHANGED, message, " The change was not saved.");
   }
 }
@@ -181,6 +210,8 @@ export function closeChanges(reason) {
 
 class ChangeDialog {
   #title;
+  #plan;
+  #hasFields;
   #onEnd;
   #editor;
   #dialog;
@@ -198,11 +229,9 @@ class ChangeDialog {
   constructor(title, fields, plan, onEnd) {
     this.#title = title;
     this.#onEnd = onEnd;
-    const preview = async () => {
-      const basis = new Basis();
-      this.#showPreview(await plan(basis), basis, Boolean(fields));
-    };
-    this.#editor = form(fields, "Preview", preview, UNCHANGED);
+    this.#plan = plan;
+    this.#hasFields = Boolean(fields);
+    this.#editor = form(fields, "Preview", () => this.#preview(this.#editor), UNCHANGED);
     this.#dialog = openDialog(title, "medium", this.#editor);
     this.#dialog.addEventListener("close", () => this.close());
     openDialogs.add(this);
@@ -226,50 +255,62 @@ class ChangeDialog {
   }
 
   /**
-   * @param {Change} change
-   * @param {Basis} basis
-   * @param {boolean} hasFields
+   * @param {HTMLElement} replaced
+   * @param {Node[]} refusal why the last preview no longer holds
    */
-  #showPreview(change, basis, hasFields) {
+  async #preview(replaced, ...refusal) {
+    const basis = new Basis();
+    const change = await this.#plan(basis);
     const [label, name] = change.confirmation || [];
     const typed = h("input", { autocomplete: "off" });
     const status = h("div", "stack");
     const isLoss = Boolean(label) || /^(Delete|Reset|Remove)/.test(change.verb);
     const send = h("button", isLoss ? "danger" : "primary", change.verb);
-    const back = button(hasFields ? "Back" : "Preview again", () => {
+    const back = button(this.#hasFields ? "Back" : "Preview again", () => {
       confirmation.replaceWith(this.#editor);
-      if (!hasFields) this.#editor.requestSubmit();
+      if (!this.#hasFields) this.#editor.requestSubmit();
     });
     const submit = async (/** @type {Event} */ event) => {
       event.preventDefault();
       if (send.disabled) return;
       if (label && typed.value !== name) return show(status, notice("bad", UNCHANGED, "The name does not match."));
       send.disabled = back.disabled = true;
-      const mayRetry = await this.#apply(change, basis, status);
-      back.disabled = false;
-      // Whatever may have been done, the preview no longer holds.
-      if (mayRetry) send.disabled = false;
+      const next = await this.#apply(change, basis, status);
+      if (next === "retry") send.disabled = false;
       else send.remove();
+      if (next === "preview" && openDialogs.has(this))
+        await this.#preview(confirmation, ...status.childNodes).catch(({ message }) =>
+          status.append(notice("bad", "There is no new preview", message)),
+        );
+      back.disabled = false;
     };
-    const confirmation = h("form", { class: "stack", submit }, change.preview, label && field(label, typed));
+    const confirmation = h(
+      "form",
+      { class: "stack", submit },
+      ...refusal,
+      change.preview,
+      label && field(label, typed),
+    );
     confirmation.append(status, send, back);
     // The second half of a double click, or a repeated Enter, must not confirm.
     confirmation.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
-    this.#editor.replaceWith(confirmation);
+    replaced.replaceWith(confirmation);
+    if (refusal.length > 0) this.#dialog.scrollTo(0, 0);
     (label ? typed : back).focus({ preventScroll: true });
   }
 
   /**
-   * Returns true if nothing was changed.
+   * Returns what may follow. Once anything may have been done, the preview cannot be used again.
    * @param {Change} change
    * @param {Basis} basis
    * @param {HTMLElement} status
+   * @returns {Promise<"retry" | "preview" | "nothing">}
    */
   async #apply(change, basis, status) {
     const progress = h("div", "stack");
     const showProgress = (/** @type {string} */ text) =>
       show(progress, this.#titled(notice("info", "In progress", text)));
-    const tally = new Tally(basis, showProgress);
+    const tally = new Tally(basis, showProgress, change.parts);
     showProgress("The brokers have not responded yet.");
     this.#progress = progress;
     status.replaceChildren(progress);
@@ -278,7 +319,7 @@ class ChangeDialog {
       const { text, route } = await change.apply(tally);
       this.#progress = this.#warning = undefined;
       this.#finish(notice("good", "Done", text), route);
-      return false;
+      return "nothing";
     } catch (error) {
       if (!(error instanceof ApiError || error instanceof InputError)) reportError(error);
       const outcome = tally.failure(/** @type {Error} */ (error), change.ifUnknown);
@@ -287,7 +328,8 @@ class ChangeDialog {
       if (!isUnchanged) this.#warning = outcome;
       if (openDialogs.has(this)) status.appendChild(outcome).scrollIntoView({ block: "nearest" });
       else post(this.#titled(outcome));
-      return isUnchanged;
+      if (error instanceof StalePreview) return "preview";
+      return isUnchanged ? "retry" : "nothing";
     } finally {
       progress.remove();
       this.#onEnd();

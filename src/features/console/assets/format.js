@@ -97,8 +97,12 @@ export const time = ifKnown((milliseconds) => {
 });
 export const timeInSeconds = ifKnown((milliseconds) => time(milliseconds).replace(/\.\d+/, ""));
 
-/** @param {string} text */
+/**
+ * A leading name stays as it is, such as `retention.ms`, `producer_byte_rate` or `orders-1`.
+ * @param {string} text
+ */
 export function capitalized(text) {
+  if (/^\S*(\w\.\w|[_=]|-\d+\b)/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 

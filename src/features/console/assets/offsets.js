@@ -211,6 +211,7 @@ export function resetOffsets(id, topics, onEnd) {
     const { targets, note } = await position.resolve(partitions);
     return {
       verb: "Reset",
+      parts: targets.map(keyOf),
       preview: [...(await resetPreview(targets)), note],
       apply: async (tally) => {
         for (const some of chunks(targets, 300)) await commit(tally, group, some);
@@ -302,6 +303,7 @@ export function deleteRecords(topic, onEnd) {
         note,
       ],
       confirmation: ["Type the topic's name to confirm", topic],
+      parts: targets.map(keyOf),
       apply: async (tally) => {
         await deleteBefore(tally, topic, targets);
         return { text: `Deleted ${recordsText(lost)} of ${topic}.`, route: location.hash };

@@ -84,13 +84,14 @@ async function sendBack(tally, choice, planned) {
   /** @type {string[]} */
   const repeats = [];
   let sent = 0;
+  const rest = () => `the ${sent > 0 ? "other " : ""}${plural(wanted - sent, "record")}`;
   for (let isComplete = false; !isComplete; ) {
     tally.showProgress(`Sent ${count(sent)} of ${plural(wanted, "record")}. It goes on while this tab is open.`);
-    const parts = [`the ${sent > 0 ? "other " : ""}${plural(wanted - sent, "record")}`];
     /** @type {Report} */
-    const report = await tally.send("Redrive", params, { parts, results: () => [] });
+    const report = await tally.send("Redrive", params, { parts: [rest()], results: () => [] });
     sent += total(report, "records");
     if (sent > 0) tally.done = [`${count(sent)} of ${plural(wanted, "record")}`];
+    tally.parts = new Set(sent < wanted ? [report.unrecorded ? `the rest of ${rest()}` : rest()] : []);
     if (report.repeats) repeats.push(report.repeats);
     if (report.unrecorded) tally.unknown.push(`${report.unrecorded}, which may repeat`);
     if (report.errorCode) throw new ApiError(report.errorMessage || "The redrive has failed.");

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a new value of a retention setting deletes, in one topic or in all topics that follow a broker's default.
 
-import { Cluster, call, checked, groupBy, keyOf } from "./api.js";
+import { Cluster, call, groupBy, keyOf } from "./api.js";
 import { bytes, capitalized, count, milliseconds, plural, sum } from "./format.js";
-import { countRecords, recordsText, totalCount } from "./record_count.js";
+import { countRecords, recordsText } from "./record_count.js";
 import { notice } from "./widgets.js";
 
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {{maxAge: number, maxBytes: number, compacts: boolean}} Retention Infinity stands for no limit */
 /** @typedef {{name: string, before: Retention, after: Retention}} TopicChange */
-/** @typedef {{notice: HTMLElement, isLoss: boolean}} Finding */
+/** @typedef {{notice: HTMLElement, losses: string[]}} Finding `losses` has a key for each rule and topic that loses records */
+/** @typedef {{resourceType: number, resourceName: string}} Resource */
 
 const TOPIC = 2;
 const FROM_TOPIC = 1;
@@ -30,10 +31,11 @@ function retentionOf(values) {
 /**
  * @param {string} title
  * @param {string} details
+ * @param {string[]} losses
  * @returns {Finding}
  */
-function loss(title, details) {
-  return { notice: notice("warn", capitalized(title), details), isLoss: true };
+export function loss(title, details, losses = [title]) {
+  return { notice: notice("warn", capitalized(title), details), losses };
 }
 
 /** @param {string[]} names */
@@ -58,12 +60,11 @@ async function countBefore(topics, timestamp) {
       return [one, start, at < 0 ? end : Math.min(at, end)];
     }),
   );
-  const silent = all.length - known.length;
-  return {
-    isAny: totalCount(counts).records + silent > 0,
-    text: recordsText(counts) + (silent > 0 ? `, and those of ${plural(silent, "partition")} without a response,` : ""),
-    topics: topicsText(known.filter((_, at) => counts[at].records > 0).map(({ topic }) => topic)) || topicsText(topics),
-  };
+  const isKnown = new Set(known);
+  const silent = all.filter((one) => !isKnown.has(one));
+  const others = silent.length > 0 ? `, and those of ${plural(silent.length, "partition")} without a response,` : "";
+  const holding = [...known.filter((_, at) => counts[at].records > 0), ...silent];
+  return { text: recordsText(counts) + others, topics: [...new Set(holding.map(({ topic }) => topic))] };
 }
 
 /**
@@ -74,10 +75,11 @@ async function countBefore(topics, timestamp) {
 async function lossByAge(maxAge, topics) {
   const old = await countBefore(topics, Math.max(Date.now() - maxAge, 0));
   const rule = `From now on, records are deleted once they are older than ${milliseconds(maxAge)}.`;
-  if (!old.isAny) return { notice: notice("info", "No record is that old yet", rule), isLoss: false };
+  if (old.topics.length === 0) return { notice: notice("info", "No record is that old yet", rule), losses: [] };
   return loss(
-    `${old.text} of ${old.topics} will be lost for good`,
+    `${old.text} of ${topicsText(old.topics)} will be lost for good`,
     `${rule} Those that share a segment with newer ones go later. Groups that have not read them yet never will.`,
+    old.topics.map((topic) => `age ${topic}`),
   );
 }
 
@@ -99,12 +101,13 @@ async function lossBySize(changes) {
   }
   const rule = "From now on, a partition's oldest segments are deleted while it has more than its limit.";
   if (large.length === 0 && cluster.failures.size > 0) return loss("Records may be lost for good", rule);
-  if (large.length === 0) return { notice: notice("info", "No partition is that large yet", rule), isLoss: false };
+  if (large.length === 0) return { notice: notice("info", "No partition is that large yet", rule), losses: [] };
   const names = [...new Set(large.map(({ name }) => name))];
   const { text } = await countBefore(names, -1);
   return loss(
     `Up to ${bytes(sum(large.map(({ excess }) => excess)))} in ${plural(large.length, "partition")} will be lost for good`,
     `They are the oldest of the ${text} of ${topicsText(names)}. ${rule}`,
+    names.map((topic) => `size ${topic}`),
   );
 }
 
@@ -115,49 +118,81 @@ async function lossBySize(changes) {
 async function lossByCompaction(topics) {
   const all = await countBefore(topics, -1);
   const rule = "Compaction keeps only the newest record of each key, and none without a key.";
-  if (!all.isAny) return { notice: notice("info", "There are no records to compact yet", rule), isLoss: false };
-  return loss(`Of ${all.text} of ${all.topics}, the replaced ones will be lost for good`, rule);
+  if (all.topics.length === 0)
+    return { notice: notice("info", "There are no records to compact yet", rule), losses: [] };
+  return loss(
+    `Of ${all.text} of ${topicsText(all.topics)}, the replaced ones will be lost for good`,
+    rule,
+    all.topics.map((topic) => `compaction ${topic}`),
+  );
 }
 
 /**
- * @param {{resourceType: number, resourceName: string}} resource a topic or a broker
+ * The retention setting of topics that this setting is, or is the default of.
+ * @param {Resource} resource
  * @param {string} setting
- * @param {string} value the one that will be in effect
- * @param {number} [node] the broker whose settings are shown
+ */
+export function retentionKey({ resourceType }, setting) {
+  return KEYS.find((one) => setting === (resourceType === TOPIC ? one : `log.${one}`));
+}
+
+/**
+ * @param {TopicChange[]} changes a topic has one for each broker
  * @returns {Promise<Finding[]>}
  */
-export async function retentionFindings({ resourceType, resourceName }, setting, value, node) {
-  const isTopic = resourceType === TOPIC;
-  const key = KEYS.find((one) => setting === (isTopic ? one : `log.${one}`));
-  if (!key) return [];
-  /** @type {string[]} */
-  const names = isTopic ? [resourceName] : (await call("Topics")).map((/** @type {string[]} */ [name]) => name);
-  const unexamined = loss(
-    "Records may be lost for good",
-    `This applies to every topic without its own ${key}. They are too many to examine, or you may not see their settings.`,
-  );
-  if (names.length > MAX_TOPICS) return [unexamined];
-  const resources = names.map((name) => ({ resourceType: TOPIC, resourceName: name, configurationKeys: KEYS }));
-  /** @type {{results: {errorCode: number, resourceName: string, configs: Message[]}[]}} */
-  const { results } = await call("DescribeConfigs", { resources }, node);
-  if (isTopic) checked(results[0]);
-  const changes = results.flatMap(({ errorCode, resourceName: name, configs }) => {
-    if (errorCode || (!isTopic && configs.some((one) => one.name === key && one.configSource === FROM_TOPIC)))
-      return [];
-    const values = Object.fromEntries(configs.map((one) => [one.name, one.value]));
-    return { name, before: retentionOf(values), after: retentionOf({ ...values, [key]: value }) };
-  });
+function findingsOf(changes) {
   const sooner = groupBy(
     changes.filter(({ before, after }) => after.maxAge < before.maxAge),
     ({ after }) => after.maxAge,
   );
-  const smaller = changes.filter(({ before, after }) => after.maxBytes < before.maxBytes);
+  const shrunk = changes.filter(({ before, after }) => after.maxBytes < before.maxBytes);
+  const smallest = [...groupBy(shrunk, ({ name }) => name).values()].map(
+    (some) => some.toSorted((a, b) => a.after.maxBytes - b.after.maxBytes)[0],
+  );
   const compacted = changes.filter(({ before, after }) => after.compacts && !before.compacts);
-  const namesOf = (/** @type {TopicChange[]} */ some) => some.map(({ name }) => name);
+  const namesOf = (/** @type {TopicChange[]} */ some) => [...new Set(some.map(({ name }) => name))];
   return Promise.all([
     ...[...sooner].map(([maxAge, some]) => lossByAge(maxAge, namesOf(some))),
-    ...(smaller.length > 0 ? [lossBySize(smaller)] : []),
+    ...(smallest.length > 0 ? [lossBySize(smallest)] : []),
     ...(compacted.length > 0 ? [lossByCompaction(namesOf(compacted))] : []),
-    ...(results.some(({ errorCode }) => errorCode) ? [unexamined] : []),
   ]);
+}
+
+/**
+ * What is lost, and the values that this follows from, by "SETTING of TOPIC on broker ID".
+ * @param {Resource} resource a topic or a broker
+ * @param {string} key from `retentionKey`
+ * @param {{node: number, value: string}[]} brokers with the value that will be in effect on each
+ * @returns {Promise<{findings: Finding[], grounds: Map<string, string>}>}
+ */
+export async function retentionOutlook({ resourceType, resourceName }, key, brokers) {
+  const isTopic = resourceType === TOPIC;
+  /** @type {string[]} */
+  const names = isTopic ? [resourceName] : (await call("Topics")).map((/** @type {string[]} */ [name]) => name);
+  const unexamined = loss(
+    "Records may be lost for good",
+    isTopic
+      ? "A broker did not describe the topic's settings."
+      : `This applies to every topic without its own ${key}. They are too many to examine, a broker did not respond, or you may not see their settings.`,
+  );
+  /** @type {Map<string, string>} */
+  const grounds = new Map();
+  if (names.length > MAX_TOPICS) return { findings: [unexamined], grounds };
+  const resources = names.map((name) => ({ resourceType: TOPIC, resourceName: name, configurationKeys: KEYS }));
+  const cluster = new Cluster();
+  const responses = await Promise.all(brokers.map(({ node }) => cluster.on(node, "DescribeConfigs", { resources })));
+  const changes = brokers.flatMap(({ node, value }, at) => {
+    /** @type {{errorCode: number, resourceName: string, configs: Message[]}[]} */
+    const results = responses[at]?.results ?? [];
+    return results.flatMap(({ errorCode, resourceName: name, configs }) => {
+      if (errorCode || (!isTopic && configs.some((one) => one.name === key && one.configSource === FROM_TOPIC)))
+        return [];
+      const before = Object.fromEntries(configs.map((one) => [one.name, one.value]));
+      const after = { ...before, [key]: value };
+      for (const one of KEYS) grounds.set(`${one} of ${name} on broker ${node}`, `${before[one]} ${after[one]}`);
+      return { name, before: retentionOf(before), after: retentionOf(after) };
+    });
+  });
+  const isWhole = responses.every((one) => one?.results.every((/** @type {Message} */ { errorCode }) => !errorCode));
+  return { findings: [...(await findingsOf(changes)), ...(isWhole ? [] : [unexamined])], grounds };
 }
