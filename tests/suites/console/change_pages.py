@@ -359,6 +359,7 @@ class Previews(Changes):
     def test_a_preview_refuses_what_the_change_would_refuse(self):
         self.topic("keyed", 1, 2, "cleanup.policy=compact")
         self.topic("guarded", 1, 2, "ottla.deletion.protection=true")
+        self.addCleanup(self.do, "topic", "alter", "guarded", "--config", "ottla.deletion.protection=false")
         self.open(self.node)
         for route, button, fields, reason in (
                 (["acls"], "New ACL", {"Principal": "bob", "Resource name": "t", "Host": "10.0.0.0/99"}, "never match"),

@@ -308,6 +308,15 @@ class OldData(Views):
                 expect(page.get_by_text(OLD)).to_have_count(0)
                 self.assertFalse(self.is_gray(shown))
 
+    def test_what_a_first_load_has_drawn_turns_gray_if_the_rest_hangs(self):
+        page = self.open(self.node, "users")
+        fault = self.fault("TopicStats", "hang", times=None)
+        self.addCleanup(fault.end)
+        self.go("brokers", "2")
+        shown = page.locator(".card").get_by_text("Online").first
+        expect(shown).to_be_visible()
+        wait_until(lambda: self.is_gray(shown))
+
     def test_the_overview_of_a_dead_node_claims_nothing(self):
         page = self.open(self.node)
         self.see("The cluster is healthy", "Follower")

@@ -118,16 +118,17 @@ export class Page {
       refresh.onOld?.(isOld);
     }
     const old = this.#refreshes.filter(({ isOld }) => isOld);
+    // A first load that hangs may have drawn some of its data already.
+    const stuck = this.#refreshes.filter(
+      ({ runningSince = now, loadedAt, isOld }) => now - runningSince > OVERDUE_MS && (isOld || loadedAt === undefined),
+    );
     for (const part of this.#refreshes.flatMap(({ parts }) => parts)) {
-      const isOld = old.some(({ parts }) => parts.includes(part));
+      const isOld = [...old, ...stuck].some(({ parts }) => parts.includes(part));
       part.classList.toggle("old", isOld);
     }
     const { nodeId } = this.session;
     const causes = new Set(old.flatMap(({ outcome: { error } }) => (error ? explain(error, nodeId) : [])));
-    const isStuck = this.#refreshes.some(
-      ({ runningSince = now, loadedAt, isOld }) => now - runningSince > OVERDUE_MS && (isOld || loadedAt === undefined),
-    );
-    if (isStuck) for (const cause of silentNodes(nodeId)) causes.add(cause);
+    if (stuck.length > 0) for (const cause of silentNodes(nodeId)) causes.add(cause);
     const text = [...causes].join(" ");
     const age = Math.max(...old.map(({ loadedAt = now }) => now - loadedAt));
     const banner =
