@@ -250,12 +250,13 @@ Task<Status> StoreTakeover::list_joined_tail(const RestoredPartition& partition,
     const std::vector<remote::Extent>& extents = partition.records;
     const auto recent = std::find_if_not(extents.rbegin(), extents.rend(), is_shared).base();
     for (remote::Extent extent : std::span(extents.begin(), recent)) {
+        Result<Buffer> batches = Buffer();
+        if (is_shared(extent)) batches = co_await store_.read_extent(extent);
+        if (!batches) {
+            CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
+            continue;
+        }
         if (is_shared(extent)) {
-            const Result<Buffer> batches = co_await store_.read_extent(extent);
-            if (!batches) {
-                CO_TRY_STATUS(context_.tolerate(partition.label(), batches.error()));
-                continue;
-            }
             extent.key = add_object(*batches).key;
             extent.position = 0;
         }

@@ -58,10 +58,8 @@ bool Collector::Reported::names(std::string_view key) const {
     return (first != extents.end() && first->first == key) || unfinished_packs.contains(key);
 }
 
-void Collector::note_written(remote::RestorePointPtr point, Buffer records) {
-    const remote::BackupName name = point->name;
-    if (written_.size() < kMaxRememberedPoints)
-        written_.try_emplace(name, std::move(point), std::move(records));
+void Collector::note_written(const remote::RestorePointPtr& point, const Buffer& records) {
+    if (written_.size() < kMaxRememberedPoints) written_.try_emplace(point->name, point, records);
 }
 
 bool Collector::is_purged(const std::string& key) const {
@@ -180,7 +178,7 @@ Task<Result<bool>> Collector::read_point(remote::BackupName name, uint64_t size)
         point = std::make_shared<const remote::RestorePoint>(*std::move(stored));
     }
     CO_TRY_STATUS(co_await read_topics(point->metadata, std::move(records)));
-    auto add = [&] { return history_.add(std::move(point), topics_); };
+    auto add = [&] { return history_.add(point, topics_); };
     co_return co_await run_on_worker(store_.runtime(), add);
 }
 

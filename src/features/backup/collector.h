@@ -65,7 +65,7 @@ public:
         : services_(services), store_(store) {}
 
     /// At any time. It saves the next pass from downloading a point and the `records` of its metadata.
-    void note_written(remote::RestorePointPtr point, Buffer records);
+    void note_written(const remote::RestorePointPtr& point, const Buffer& records);
 
     // The steps of a pass, in their order.
     Task<Result<std::vector<remote::BackupName>>> find_expired(CollectionPass pass);

@@ -46,8 +46,9 @@ std::optional<int64_t> big_endian_integer(std::string_view bytes) {
 std::optional<char32_t> hex_at(std::string_view text, size_t digits) {
     uint32_t value = 0;
     if (text.size() < digits) return std::nullopt;
-    const char* const end = text.data() + digits;
-    if (std::from_chars(text.data(), end, value, 16).ptr != end) return std::nullopt;
+    text = text.substr(0, digits);
+    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value, 16);
+    if (parsed.ptr != text.data() + text.size()) return std::nullopt;
     return value;
 }
 

@@ -261,8 +261,8 @@ private:
                                     const broker::MirroredGroup& group,
                                     CommitResult& result) {
         auto found = co_await offsets_.read_local(mirror, group);
-        if (found) result.offsets = *std::move(found);
         if (!found) result.error = "failed to read its offsets here: " + found.error().detail;
+        if (found) result.offsets = *std::move(found);
         co_return Status();
     }
 

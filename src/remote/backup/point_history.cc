@@ -81,7 +81,7 @@ void PointHistory::add_backup(const PartitionId& id,
         widen(log_starts_, std::pair(id, backup.log_start), point);
 }
 
-bool PointHistory::add(RestorePointPtr point, TopicPoliciesPtr topics) {
+bool PointHistory::add(const RestorePointPtr& point, TopicPoliciesPtr topics) {
     if (removals_.newest() && removals_.newest()->name >= point->name) {
         PointHistory empty;
         empty.missing_segments_ = std::move(missing_segments_);

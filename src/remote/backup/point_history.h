@@ -39,7 +39,7 @@ public:
     /// If they have changed, it forgets all points.
     void set_missing_segments(const MissingSegments& missing);
     /// Returns false, and forgets all points, if it already has a later one.
-    bool add(RestorePointPtr point, TopicPoliciesPtr topics);
+    bool add(const RestorePointPtr& point, TopicPoliciesPtr topics);
     /// It cannot be read, so it names nothing and is not whole.
     void add_corrupt(const BackupName& name);
     [[nodiscard]] bool knows(const BackupName& name) const { return points_.contains(name); }
