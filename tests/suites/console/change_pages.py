@@ -435,6 +435,8 @@ class Redrives(Changes):
             self.fault("Redrive", kind)
             self.press("Send 3 records")
             self.ends(UNKNOWN, "names the records that may repeat")
+        # If the call ran out of time before its end, it has kept the lock, and the second try sends the rest.
+        wait_until(lambda: cli(self.node, "group", "redrive", "lost", "--execute", check=False).returncode == 0)
         self.preview(["groups", "lost"], "Redrive", {}, "There are no such dead letters")
         letters.assert_each_sent_once()
 
