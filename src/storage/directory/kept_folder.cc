@@ -51,6 +51,18 @@ Task<Status> put_entry(LogInstance& log, std::string name, CatalogueEntry entry)
     co_return co_await log.directory().files().put(log.state().path_of(name), writer.finish());
 }
 
+/// A file that is longer than recorded lacks nothing: a power cut can undo trim_kept_log.
+bool is_incomplete(const FoundLog& log, std::vector<ListedSegment> files) {
+    std::span<const SegmentEntry> recorded;
+    if (log.entry != nullptr) recorded = log.entry->segments;
+    for (ListedSegment& file : files) {
+        const auto one = std::ranges::lower_bound(recorded, file.base, {}, &SegmentEntry::base);
+        if (one != recorded.end() && one->base == file.base)
+            file.bytes = std::min(file.bytes, one->bytes);
+    }
+    return plan_load(log, files).source == LoadPlan::Source::incomplete_files;
+}
+
 Task<Status> flush_with_manifest(LogInstance& log, KeptLog kept) {
     CO_TRY_STATUS(co_await log.files().queue().run());
     const LogState& state = log.state();
@@ -173,7 +185,7 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     // An older release leaves the list of an earlier deletion in the folder.
     if (listed && listed->whole && listed->instance == entry->instance && listed->end == log.end)
         log.entry = std::make_shared<const CatalogueEntry>(*std::move(listed));
-    content.lacks_records = plan_load(log, segments).source == LoadPlan::Source::incomplete_files;
+    content.lacks_records = is_incomplete(log, std::move(segments));
     // A load from the files also verifies the last batches, which nothing has checked while the log was kept.
     if (!content.lacks_records) log.entry.reset();
     co_return content;
