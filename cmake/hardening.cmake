@@ -27,3 +27,8 @@ check_cxx_compiler_flag(-fstack-clash-protection OTTLA_HAS_STACK_CLASH_PROTECTIO
 if(OTTLA_HAS_STACK_CLASH_PROTECTION)
     ottla_harden("stack-clash-protection" COMPILE -fstack-clash-protection)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+    ottla_harden("branch-protection" COMPILE -mbranch-protection=standard)
+elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
+    ottla_harden("cf-protection" COMPILE -fcf-protection)
+endif()
