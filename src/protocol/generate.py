@@ -45,7 +45,7 @@ def main():
         elif arguments.docs:
             sys.stdout.write(docs.page(schema))
         elif arguments.seeds:
-            seeds.write(schema, HERE.parent.parent / "tests" / "golden", arguments.seeds)
+            seeds.write(schema, HERE.parent.parent / "tests" / "unit" / "golden", arguments.seeds)
     except language.SchemaError as error:
         sys.exit(f"schema error: {error}")
 
