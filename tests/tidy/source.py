@@ -86,6 +86,17 @@ class Source:
                       _PARTS.sub(_blank_part, self.text))
 
     @functools.cached_property
+    def comments(self):
+        """(first line, text) of every C++ comment."""
+        found, line, position = [], 1, 0
+        for match in _PARTS.finditer(self.text):
+            if match.group("comment"):
+                line += self.text.count("\n", position, match.start())
+                position = match.start()
+                found.append((line, match.group(0)))
+        return found
+
+    @functools.cached_property
     def code_lines(self):
         return self.code.split("\n")
 

@@ -10,6 +10,7 @@ retired.py  words that new names do not use
 units.py    private names of files that are compiled together
 shapes.py   sizes, co_await, heads of headers, duplicates
 papers.py   build lists, links, generated pages
+comments.py files that comments name
 settings.py what a setting is said to do against what reads it
 test_lists.py  every source folder and planted bug is in the lists that run it
 
@@ -20,7 +21,8 @@ import argparse
 import pathlib
 import sys
 
-import layers  # noqa: F401  (registers its rules)
+import comments  # noqa: F401  (registers its rules)
+import layers  # noqa: F401
 import papers  # noqa: F401
 import retired  # noqa: F401
 import settings  # noqa: F401

@@ -61,6 +61,13 @@ BAD = {
                      "bool knows_enough();\n", "bool is_content();\n", "void keep_promises();\n",
                      "Task<> append_group(int shard);\n")
     ] + [{"src/storage/log/x.h": header(body)} for body in ("struct SpaceClaim {};\n", "int64_t claimed_;\n")],
+    "comment-file": [
+        {"src/raft/x.h": header("// See gone.h.\n")},
+        {"src/raft/x.cc": unit("int x;  /* first\n (storage/y.h) */\n"), "src/raft/y.h": header("")},
+        {"src/raft/x.h": header("// See log.h.\n"), "src/raft/metadata_log.h": header("")},
+        {"tests/x.py": "x = 1  # as in gone.py\n"},
+        {"tests/x/run": '#!/usr/bin/env python3\ndef f():\n    """Follows docs/GONE.md."""\n'},
+    ],
     "room": [
         {"src/storage/log.h": header("")},
         {"src/storage/segment/x.h": header('#include "storage/log/log.h"\n')},
@@ -206,6 +213,10 @@ GOOD = [
     {"src/storage/log/log.h": header("void reclaim(int reclaimed_bytes);\n"),
      "tests/unit/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
      "tests/unit/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
+    {"include/ottla/x.h": header('// x.h, ottla/x.h, protocol/fetch.h, <zlib.h>, *_test.cc, https://example.org/a.md\n'
+                                 'inline auto kName = "// gone.h";\n'),
+     "src/protocol/schema/fetch.msg": "# Fetch\n",
+     "tests/x.py": '# SPDX-License-Identifier: Apache-2.0\n"""Like x.py."""\nname = "# gone.py"\n'},
     {"docs/x.md": "# Two words: `code`\n[here](#two-words-code) [there](y.md) [web](https://example.org)\n"
                   "```\n[no](link.md)\n```\n", "docs/y.md": "text\n"},
 ]
@@ -217,7 +228,8 @@ def names_of(tree):
             full = pathlib.Path(folder, path)
             full.parent.mkdir(parents=True, exist_ok=True)
             full.write_text(text, encoding="utf-8")
-        with mock.patch("retired.new_files", return_value=set(tree)):
+        with (mock.patch("retired.new_files", return_value=set(tree)),
+              mock.patch("comments.new_files", return_value=set(tree))):
             return [(name, f"{path}:{line}: {message}") for name, path, line, message in tidy.findings(folder)]
 
 

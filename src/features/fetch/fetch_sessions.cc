@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr Duration kLeastAge = 2min;
 
 constexpr int32_t kLastEpoch = std::numeric_limits<int32_t>::max();
-/// From here on ids are those of followers' feeds (replica_feed.h).
+/// From here on ids are those of followers' fetch sessions (follower_sessions.h).
 constexpr int32_t kIdEnd = 1 << 30;
 constexpr int32_t kOpens = 0;
 constexpr int32_t kCloses = -1;
