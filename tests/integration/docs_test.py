@@ -86,7 +86,7 @@ class Reference(unittest.TestCase):
     def test_every_metric_is_documented_and_no_other(self):
         sources = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "src").rglob("*")
                           if path.suffix in (".cc", ".h"))
-        documented = re.findall(r"(?m)^\| `(ottla_\w+)`", read("docs/METRICS.md"))
+        documented = re.findall(r"`(ottla_\w+)`", " ".join(row[0] for row in table_rows(read("docs/METRICS.md"))))
         self.assertEqual(set(documented), set(re.findall(r'"(ottla_[a-z0-9_]+)"', sources)))
 
     def test_every_command_is_documented_and_no_other(self):
