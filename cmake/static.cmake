@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # OTTLA_STATIC links the libraries whose soname changes between distributions, or that a minimal system lacks, into the
-# program. The C and C++ runtimes, OpenSSL, Kerberos, SASL, PCRE2, expat, zlib, zstd and lz4 stay shared, so that the
-# system's security updates apply.
-option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, protobuf, snappy, xxHash, liburing and libunistring statically" OFF)
+# program, and also the C++ runtime, which is too old on systems with glibc 2.34. The C runtime, OpenSSL, Kerberos,
+# SASL, PCRE2, expat, zlib, zstd and lz4 stay shared, so that the system's security updates apply.
+option(OTTLA_STATIC
+    "Link libstdc++, fmt, spdlog, yaml-cpp, RE2, protobuf, snappy, xxHash, liburing and libunistring statically" OFF)
 set(OTTLA_SPDLOG spdlog::spdlog)
 if(NOT OTTLA_STATIC)
     return()
@@ -21,6 +22,7 @@ function(ottla_prefer_archives variable)
     set(${variable} ${replaced} PARENT_SCOPE)
 endfunction()
 
+check_linker_flag(CXX -static-libstdc++ OTTLA_HAS_STATIC_RUNTIME)
 ottla_prefer_archives(UNISTRING_LIBRARY)
 foreach(target PkgConfig::re2 PkgConfig::protobuf PkgConfig::uring PkgConfig::xxhash Snappy::snappy
         yaml-cpp yaml-cpp::yaml-cpp)
