@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // FindCoordinator: whoever leads the partition that a group or a transactional id falls into. The first
-// question creates its topic; until that is there the answer is "not available", and clients ask again.
+// request creates its topic and waits briefly for it, because librdkafka retries only after a second.
 // Version 0 must stay advertised: librdkafka (up to 2.15 at least) infers lz4 support from it, and
 // otherwise sends "lz4" batches uncompressed with only a debug line.
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "base/coordinator_topics.h"
 #include "base/numbers.h"
@@ -41,8 +43,6 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     const std::string name(topic);
     const metadata::TopicPtr found = context.image().topic(name);
     if (!found) {
-        context.services().topic_creator.create(
-            name, "for a FindCoordinator request from " + client_of(context));
         return refuse(key, ErrorCode::coordinator_not_available,
                       fmt::format("topic {} is being created", name));
     }
@@ -92,15 +92,33 @@ Status check_key(const Context& context, int8_t type, const std::string& key) {
     return fail(ErrorCode::invalid_request, "the key must be group:topicId:partition");
 }
 
-Coordinator find(const Context& context, int8_t type, const std::string& key) {
-    if (const Status valid = check_key(context, type, key); !valid) {
-        return refuse(key, valid.error().code, valid.error().detail);
+Task<> create_if_missing(Context context, std::string topic) {
+    if (context.image().topic(topic)) co_return;
+    broker::TopicCreator& creator = context.services().topic_creator;
+    creator.create(topic, "for a FindCoordinator request from " + client_of(context));
+    (void)co_await creator.wait_for(std::vector(1, std::move(topic)));
+}
+
+Task<std::vector<Coordinator>> find_all(Context context,
+                                        int8_t type,
+                                        std::vector<std::string> keys) {
+    const auto* const topic =
+        std::ranges::find(kCoordinatorTopics, type, &CoordinatorTopic::key_type);
+    std::vector<Coordinator> found;
+    bool has_waited = false;
+    for (const std::string& key : keys) {
+        if (const Status valid = check_key(context, type, key); !valid) {
+            found.push_back(refuse(key, valid.error().code, valid.error().detail));
+        } else if (topic == std::end(kCoordinatorTopics)) {
+            found.push_back(refuse(key, ErrorCode::invalid_request,
+                                   fmt::format("unsupported coordinator key type {}", type)));
+        } else {
+            if (!std::exchange(has_waited, true))
+                co_await create_if_missing(context, std::string(topic->name));
+            found.push_back(find_leader(context, topic->name, key));
+        }
     }
-    for (const CoordinatorTopic& topic : kCoordinatorTopics) {
-        if (topic.key_type == type) return find_leader(context, topic.name, key);
-    }
-    return refuse(key, ErrorCode::invalid_request,
-                  fmt::format("unsupported coordinator key type {}", type));
+    co_return found;
 }
 
 }  // namespace
@@ -109,12 +127,13 @@ Task<FindCoordinatorResponse> handle_find_coordinator(Context context,
                                                       FindCoordinatorRequest request) {
     FindCoordinatorResponse response;
     if (context.version() >= kFirstWithMany) {
-        for (const std::string& key : request.coordinator_keys) {
-            response.coordinators.push_back(find(context, request.key_type, key));
-        }
+        response.coordinators =
+            co_await find_all(context, request.key_type, std::move(request.coordinator_keys));
         co_return response;
     }
-    const Coordinator answer = find(context, request.key_type, request.key);
+    const std::vector<Coordinator> found =
+        co_await find_all(context, request.key_type, std::vector(1, request.key));
+    const Coordinator& answer = found.front();
     response.error_code = answer.error_code;
     response.error_message = answer.error_message;
     response.node_id = answer.node_id;

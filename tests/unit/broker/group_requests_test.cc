@@ -49,12 +49,7 @@ protected:
     void wait_for_coordinator() {
         protocol::FindCoordinatorRequest request;
         request.key = "group";
-        int asked = 0;
-        while (put(0, request).error_code == 15 && ++asked < 100) {
-            (void)run(pause(laptop_.runtime(0)));
-        }
-        EXPECT_GT(asked, 0) << "the first question creates the topic";
-        EXPECT_EQ(put(0, request).error_code, 0);
+        EXPECT_EQ(put(0, request).error_code, 0) << "the first request waits for the topic";
     }
     static Task<Status> pause(Runtime& runtime) {
         auto sleep = runtime.sleep_for(std::chrono::milliseconds(100));

@@ -23,13 +23,14 @@ protected:
         boot(2);
         world_.run_for(5s);
     }
+    ErrorCode ask_for_coordinator(int8_t type) {
+        protocol::FindCoordinatorRequest request;
+        request.key = "k";
+        request.key_type = type;
+        return ErrorCode{ask_node(1, 3, request).error_code};
+    }
     void ask_for_coordinators() {
-        for (const int8_t type : {int8_t{0}, int8_t{1}}) {
-            protocol::FindCoordinatorRequest request;
-            request.key = "k";
-            request.key_type = type;
-            (void)ask_node(1, 3, request);
-        }
+        for (const int8_t type : {int8_t{0}, int8_t{1}}) (void)ask_for_coordinator(type);
     }
     void expect_replicas(size_t count) {
         for (const char* topic : {"__consumer_offsets", "__transaction_state"}) {
@@ -41,9 +42,10 @@ protected:
 };
 
 TEST_F(InternalTopics, ABrokerThatStartsALittleLaterIsWaitedFor) {
-    ask_for_coordinators();
-    world_.run_for(1s);
+    // The request waits for the topic less long than the topic waits for the broker.
+    EXPECT_EQ(ask_for_coordinator(0), ErrorCode::coordinator_not_available);
     boot(3);
+    EXPECT_EQ(ask_for_coordinator(1), ErrorCode::none);
     world_.run_for(3s);
     expect_replicas(3);
 }

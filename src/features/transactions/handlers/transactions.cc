@@ -151,11 +151,14 @@ Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(TransactionContext conte
         co_return response;
     }
     const std::string offsets(broker::kGroupTopic);
+    if (!context.image().topic(offsets)) {
+        // The group's coordinator was not looked for yet.
+        broker::TopicCreator& creator = context.services().topic_creator;
+        creator.create(offsets, "for an AddOffsetsToTxn request from " + client_of(context));
+        (void)co_await creator.wait_for(std::vector(1, offsets));
+    }
     const metadata::TopicPtr topic = context.image().topic(offsets);
     if (!topic) {
-        // The group's coordinator was not looked for yet.
-        context.services().topic_creator.create(
-            offsets, "for an AddOffsetsToTxn request from " + client_of(context));
         response.error_code = to_wire(ErrorCode::coordinator_not_available);
         co_return response;
     }
