@@ -55,6 +55,8 @@ ottla_module(app_commands PROTOCOL COLD
         inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc
     UNIT restore/list_points.cc restore/orphans_command.cc restore/restore_command.cc restore/restore_report.cc
     UNIT restore/recover_command.cc
+    UNIT sandbox/conditions.cc sandbox/folder.cc sandbox/lines.cc sandbox/operation.cc sandbox/options.cc
+        sandbox/probes.cc sandbox/sandbox_command.cc sandbox/supervisor.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 

@@ -12,6 +12,7 @@
 #include "app/cli/usage.h"
 #include "app/common/spelling.h"
 #include "app/kafka_tools/kafka_tools.h"
+#include "app/sandbox/sandbox_command.h"
 #include "base/printable.h"
 #include "base/version.h"
 
@@ -28,6 +29,9 @@ struct Verb {
 
 constexpr std::array kVerbs = {
     Verb{"start", start_command, "[FILE] [--override key=value]...: run a broker", kStartUsage},
+    Verb{"sandbox", sandbox::sandbox_command,
+         "[--nodes 1|3] [--topic NAME]...: run a temporary cluster for a test",
+         sandbox::kSandboxUsage},
     Verb{"topic", topic_command,
          "create|list|describe|alter|delete, reassign|replicate|balance|moves|elect-leaders",
          kTopicUsage},

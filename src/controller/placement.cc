@@ -13,6 +13,15 @@
 #include "metadata/new_addresses.h"
 
 namespace ottla::controller {
+namespace {
+
+/// An application that was written for three brokers usually meets a single one in its tests.
+std::string_view sandbox_advice(const metadata::MetadataImage& image, size_t replicas) {
+    const bool three_suffice = image.brokers.size() == 1 && replicas > 1 && replicas <= 3;
+    return three_suffice ? " (for a test, `ottla sandbox --nodes 3` starts three brokers)" : "";
+}
+
+}  // namespace
 
 bool is_cordoned(const metadata::MetadataImage& image, BrokerId broker) {
     const metadata::Broker* const found = image.broker(broker);
@@ -142,8 +151,8 @@ Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& 
     if (wanted > live.size() + fenced.size()) {
         return fail(ErrorCode::invalid_replication_factor,
                     fmt::format("replication factor {} is larger than the number of registered "
-                                "brokers, {}",
-                                wanted, live.size() + fenced.size()));
+                                "brokers, {}{}",
+                                wanted, usable, sandbox_advice(image, wanted)));
     }
     const std::vector<BrokerId> turns = by_turns(image, live);
     std::vector<NewPartition> placed;
@@ -179,8 +188,8 @@ Result<std::vector<BrokerId>> check_replicas(const metadata::MetadataImage& imag
         if (image.broker(broker) == nullptr) {
             return fail(ErrorCode::invalid_replica_assignment,
                         fmt::format("The manual partition assignment includes broker {}, which is "
-                                    "not registered",
-                                    number));
+                                    "not registered{}",
+                                    number, sandbox_advice(image, brokers.size())));
         }
         if (std::ranges::find(replicas, broker) != replicas.end()) {
             return fail(ErrorCode::invalid_replica_assignment,

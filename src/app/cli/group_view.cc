@@ -11,7 +11,6 @@
 #include "app/cli/requests.h"
 #include "app/common/spelling.h"
 #include "client/consumer.h"
-#include "client/first_unread.h"
 #include "client/offsets.h"
 
 namespace ottla::app {
@@ -171,16 +170,22 @@ Task<Result<client::PartitionRecords>> read_from_leader(client::Client& client,
 
 }  // namespace
 
-Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row) {
+Task<Result<client::FirstUnread>> first_unread_of(client::Client& client,
+                                                  TopicPartition partition,
+                                                  Offset position) {
     constexpr int kMaxReads = 256;
+    const auto read = [&](client::PartitionRead one) {
+        return read_from_leader(client, partition, one);
+    };
+    co_return co_await client::find_first_unread(read, position, kMaxReads);
+}
+
+Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row) {
     const std::optional<int64_t> lag = row.unread();
     if (!lag) co_return std::nullopt;
     if (*lag <= 0) co_return 0;
-    const auto read = [&](client::PartitionRead one) {
-        return read_from_leader(client, *row.partition, one);
-    };
-    const auto first = co_await client::find_first_unread(
-        read, std::max(*row.committed, row.log_start), kMaxReads);
+    const auto first =
+        co_await first_unread_of(client, *row.partition, std::max(*row.committed, row.log_start));
     if (!first || first->state == client::FirstUnread::State::unfinished) co_return std::nullopt;
     if (first->state == client::FirstUnread::State::none) co_return 0;
     // One batch is enough: what is asked for first in it is the oldest that waits.

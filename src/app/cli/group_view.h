@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "app/cli/offset_reset.h"
+#include "client/first_unread.h"
 #include "client/group_kinds.h"
 
 namespace ottla::app {
@@ -43,6 +44,10 @@ Task<Result<GroupView>> view_group(client::Client& client,
                                    std::optional<client::GroupKind> kind,
                                    Instant deadline);
 
+/// Searches the partition's leader for the first record that a group at `position` would get.
+Task<Result<client::FirstUnread>> first_unread_of(client::Client& client,
+                                                  TopicPartition partition,
+                                                  Offset position);
 /// How long the oldest record that the group has not read has waited; nothing when that cannot be told.
 Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row);
 

@@ -16,6 +16,30 @@ Examples:
   $ ottla start
   $ ottla start server.properties --override num.partitions=3
 )"},
+    {"sandbox", R"(
+Runs real nodes on 127.0.0.1, in a temporary folder. When they are ready, it prints their addresses:
+as one line of JSON, unless the output is a terminal. It ends and deletes its data when standard
+input closes, on Ctrl-C, and when its parent process ends.
+
+  --nodes 1|3      default: 1; topics get a replica on every node
+  --port N         node 1 listens there, and the others on the next ports; default: free ports
+  --topic NAME     creates a topic; NAME:6 has six partitions
+  --override K=V   a setting of every node; KAFKA_* variables are ignored
+  --timeout-ms N   for the start, and for each command without "timeout_ms"; default: 30000
+
+Each line of standard input is a command. When clients can see its effect, it gets the response
+{"ok": true}, or else {"ok": false, "error": "..."}.
+
+  {"command": "kill", "node": 2}             also stop, pause, resume and start
+  {"command": "leader", "topic": "orders", "partition": 0}
+  {"command": "move_leader", "topic": "orders", "partition": 0, "node": 3}
+  {"command": "wait_for_group", "group": "billing", "members": 2}
+  {"command": "wait_for_group", "group": "billing", "no_lag": true, "timeout_ms": 5000}
+
+Examples:
+  $ ottla sandbox
+  $ ottla sandbox --nodes 3 --topic orders:6 --override num.partitions=3
+)"},
     {"topic", R"(
   --partitions N           default: the brokers' num.partitions; it can only grow
   --replication-factor N   default: the brokers' default.replication.factor
