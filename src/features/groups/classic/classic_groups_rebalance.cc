@@ -49,7 +49,9 @@ void ClassicGroups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn tu
     group.move_to(State::preparing_rebalance, turn.moment.wall);
     if (is_first) {
         // Usually more members are on their way; each rebalance that they do not cause is a gain.
-        const int32_t delay = settings_.initial_rebalance_delay_ms;
+        // A member waits no longer than its rebalance timeout, and would give up before the response.
+        const int32_t delay = std::min(settings_.initial_rebalance_delay_ms,
+                                       std::max(group.rebalance_timeout_ms(), 0));
         group.initial_delay = {true, delay, std::max(group.rebalance_timeout_ms() - delay, 0)};
         set_deadline(group, Due::join, "", delay, turn);
     } else if (group.all_joined()) {
