@@ -273,6 +273,10 @@ class WithAuthentication(unittest.TestCase):
             tls.load_cert_chain(directory / "carol.crt", directory / "carol.key")
             carol = Console(https, tls=tls)
             self.assertEqual((carol.post("session")["user"], carol.values("t")), ("CN=carol", [b"secret"]))
+            self.assertEqual(carol.post("calls/Topics", headers={"Ottla-User": base64.b64encode(b"bob").decode()}), 401)
+            self.assertTrue(carol.log_in("bob", "b:ü"))
+            carol.post("logout")
+            self.assertEqual((carol.post("session")["user"], carol.values("t")), ("", 401))
             node.stop()
         self.assertEqual([line for line in node.lines if "is ignored" in line], [])
 

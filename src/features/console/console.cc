@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/base64.h"
 #include "base/json_writer.h"
 #include "base/numbers.h"
 #include "base/printable.h"
@@ -184,6 +185,7 @@ std::string Console::describe_session(const http::Request& request) const {
     const web::LoginMethods methods = logins_.methods(request);
     JsonWriter out;
     out.open('{').key("version").text(version()).key("user").text(user.value_or(""));
+    out.key("certificateUser").text(logins_.certificate_user(request).value_or(""));
     out.key("nodeId").number(services_.node.id.value());
     out.key("needsLogin").flag(!user && web::requires_login(services_, node_view_));
     out.key("passwordLogin").flag(methods.password).key("tokenLogin").flag(methods.token);
@@ -199,6 +201,9 @@ JsonTask Console::run_call(const http::Request& request) {
     const std::optional<Reach> reach = reach_of(request.captures.front());
     if (!reach) co_return fail(ErrorCode::not_found, "no such call");
     const std::optional<std::string> user = logins_.user_of(request);
+    // The browser may present another certificate by now, or the node may no longer ask for a login.
+    if (const auto shown = request.header("ottla-user"); shown && from_base64(*shown) != user)
+        co_return fail(ErrorCode::sasl_authentication_failed, "the page shows another user");
     CO_TRY_STATUS(check_call(request, *reach, user.has_value()));
     broker::ConsoleCall call;
     call.name = request.captures.front();

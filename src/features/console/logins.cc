@@ -48,9 +48,14 @@ void Logins::log_out(const http::Request& request) {
 }
 
 std::optional<std::string> Logins::user_of(const http::Request& request) const {
-    const auto* session =
-        sessions_.find(http::bearer_token(request).value_or(""), frontend_.runtime().now());
-    if (session != nullptr && web::is_current(frontend_.services(), *session)) return session->user;
+    const std::optional<std::string> token = http::bearer_token(request);
+    if (!token) return certificate_user(request);
+    const auto* session = sessions_.find(*token, frontend_.runtime().now());
+    if (session == nullptr || !web::is_current(frontend_.services(), *session)) return std::nullopt;
+    return session->user;
+}
+
+std::optional<std::string> Logins::certificate_user(const http::Request& request) const {
     return web::certificate_user(frontend_.services().node, setting::kHttpsListenerName, request);
 }
 

@@ -24,8 +24,10 @@ public:
     /// throttling_quota_exceeded if too many logins wait.
     Task<Result<std::string>> log_in(const http::Request& request);
     void log_out(const http::Request& request);
-    /// Without "User:". Nothing if the request has neither a valid session nor a client certificate.
+    /// Without "User:". A request with a token has the user of that session, and nobody once it has ended. Only one
+    /// without a token has the user of its client certificate.
     [[nodiscard]] std::optional<std::string> user_of(const http::Request& request) const;
+    [[nodiscard]] std::optional<std::string> certificate_user(const http::Request& request) const;
     Task<> close() { return credentials_.close(); }
 
 private:

@@ -14,6 +14,7 @@ import unittest
 
 import tiered
 from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
+from certificate_pages import Certificates  # noqa: F401
 from change_pages import Flow, Previews, Redrives, Rights  # noqa: F401
 from console_client import AUTHORIZER, Node, SecuredCluster
 from coordinator_failure_test import write_malformed

@@ -126,7 +126,7 @@ function showAlone(...content) {
 }
 
 /** @param {Session} methods */
-function showLogin({ passwordLogin, tokenLogin }) {
+function showLogin({ passwordLogin, tokenLogin, certificateUser }) {
   const user = h("input", { required: true, autocomplete: "username", autocapitalize: "none" });
   const password = h("input", { required: true, type: "password", autocomplete: "current-password" });
   const token = h("input", { required: true, type: "password", autocomplete: "off" });
@@ -145,7 +145,8 @@ function showLogin({ passwordLogin, tokenLogin }) {
       form(field("OAuth access token", token), "Log in with the token", () =>
         logIn({ token: token.value.trim() }).then(startAnew),
       ),
-    !passwordLogin && !tokenLogin && notice("info", "A client certificate is required", noMethod),
+    certificateUser && button(`Continue as ${certificateUser}`, () => logOut().finally(startAnew)),
+    !passwordLogin && !tokenLogin && !certificateUser && notice("info", "A client certificate is required", noMethod),
   );
 }
 
