@@ -17,6 +17,19 @@ namespace ottla::client {
 
 namespace {
 
+/// These bound the time and the memory of a redrive that pauses, which runs in a broker. Each partition of a window
+/// costs some round trips. An unfinished window is as large as the metadata of a commit says.
+constexpr size_t kMaxPartitionsPerWindow = 32;
+constexpr size_t kMaxWindowBytes = 64UZ * 1024 * 1024;
+
+size_t memory_of(const ConsumedRecord& letter) {
+    size_t bytes = sizeof letter + (letter.key ? letter.key->size() : 0) +
+                   (letter.value ? letter.value->size() : 0);
+    for (const Header& header : letter.headers)
+        bytes += sizeof header + header.key.size() + (header.value ? header.value->size() : 0);
+    return bytes;
+}
+
 std::string letter_header(const ConsumedRecord& letter, std::string_view name) {
     const auto found = std::ranges::find(letter.headers, name, &Header::key);
     return found == letter.headers.end() ? "" : found->value.value_or("");
@@ -99,6 +112,10 @@ RedriveSample::Field sample_of(const std::optional<std::string>& bytes) {
 Status partition_offline(const TopicPartition& name) {
     return fail(ErrorCode::leader_not_available,
                 fmt::format("partition {}-{} is offline", name.topic, name.partition.value()));
+}
+
+bool is_too_large(ErrorCode code) {
+    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large;
 }
 
 /// A leader that is deposed, or whose disk fails, responds with an error also after it has appended the batch.
@@ -197,8 +214,8 @@ Task<Status> Redrive::redrive_topic() {
         options_.run.empty() ? progress_.load() : progress_.lock_and_load(report_.topic);
     CO_TRY_STATUS(co_await std::move(loading));
     if (!options_.executes) {
-        const Result<bool> is_taken = co_await progress_.lock().is_taken();
-        report_.is_other_running = is_taken.value_or(false);
+        const auto holder = co_await progress_.lock().session_of_holder();
+        report_.other_lock = holder.value_or(std::nullopt);
     }
     CO_TRY(const Topic found, co_await client_.topic(report_.topic, false, deadline()));
     std::set<TopicPartition> partitions;
@@ -266,11 +283,21 @@ Task<Result<Redrive::Window>> Redrive::read_window(Consumer& consumer,
     position.offset = from;
     position.window_end = std::min(position.window_end, end);
     consumer.assign({{partition.partition.value(), from}});
-    while (from < position.window_end) {
+    const bool pauses = options_.pause_at != kNever;
+    for (size_t bytes = 0; from < position.window_end;) {
+        if (pauses && bytes > kMaxWindowBytes)
+            co_return fail(
+                ErrorCode::invalid_request,
+                "an earlier redrive has left too much unfinished: use ottla group redrive");
         CO_TRY(auto letters, co_await poll_onward(consumer));
-        for (ConsumedRecord& letter : letters) add_if_new(window, std::move(letter));
+        for (ConsumedRecord& letter : letters) {
+            if (pauses && !is_unfinished && window.letters.size() > kMaxPartitionsPerWindow)
+                position.window_end = std::min(position.window_end, letter.offset);
+            bytes += memory_of(letter);
+            add_if_new(window, std::move(letter));
+        }
         from = consumer.positions().begin()->second;
-        if (!is_unfinished) position.window_end = std::min(from, end);
+        if (!is_unfinished) position.window_end = std::min(from, position.window_end);
     }
     co_return window;
 }
@@ -279,7 +306,7 @@ void Redrive::add_if_new(Window& window, ConsumedRecord letter) const {
     const auto index = whole_number<int32_t>(letter_header(letter, "__dlq.errors.partition"));
     const auto offset = whole_number<int64_t>(letter_header(letter, "__dlq.errors.offset"));
     const std::string_view cause = cause_of(letter);
-    if (letter.offset >= window.position.window_end || !index || !offset ||
+    if (letter.offset >= window.position.window_end || !index || !offset || *offset == INT64_MAX ||
         letter_header(letter, "__dlq.errors.group") != options_.group ||
         (!options_.cause.empty() && cause != options_.cause))
         return;
@@ -295,10 +322,10 @@ Task<Status> Redrive::send_window(Window& window) {
     Status sent;
     for (const auto& [source, letters] : window.letters) {
         sent = co_await send_back(window, source, letters);
-        if (!sent) break;
+        if (!sent || !report_.is_complete) break;
     }
     if (!progress_.lock().was_acquired()) co_return sent;
-    if (sent) window.position = {window.position.window_end};
+    if (sent && report_.is_complete) window.position = {window.position.window_end};
     // Without a batch, there is nothing to save.
     if (!sent && window.position.next == LetterKey()) co_return sent;
     const Status saved = co_await progress_.save(window.partition, window.position);
@@ -369,7 +396,7 @@ Task<Status> Redrive::send_back(Window& window,
     }
     Consumer consumer(client_, source.topic, 256 * 1024);
     consumer.mark_transactions();
-    for (auto next = letters.begin(); next != letters.end();) {
+    for (auto next = letters.begin(); next != letters.end() && report_.is_complete;) {
         std::vector<ConsumedRecord> originals;
         Offset end = next->first < range->start ? range->start : Offset{INT64_MAX};
         if (next->first >= range->start && next->first < range->end) {
@@ -402,20 +429,28 @@ Task<Status> Redrive::append_all(Window& window,
                                  const TopicPartition& to,
                                  std::span<const Outgoing> records) {
     for (size_t size = records.size(); !records.empty();) {
+        if (options_.executes && report_.accepted > 0 &&
+            client_.runtime().now() >= options_.pause_at) {
+            report_.is_complete = false;
+            break;
+        }
         size_t count = std::min(size, records.size());
         // A position cannot lie between the records of one offset.
         while (count < records.size() && records[count].original == records[count - 1].original)
             ++count;
         const auto batch = records.first(count);
-        Status sent;
-        if (options_.executes) sent = co_await append(window, to, batch);
-        if (!sent) {
+        Task<Status> sending = options_.executes ? append(window, to, batch) : check(to, batch);
+        const Status sent = co_await std::move(sending);
+        if (!sent && is_too_large(sent.error().code) && !is_batch_in_doubt_ &&
+            std::min(size, count) > 1) {
             size = std::min(size, count) / 2;
-            if (sent.error().code != ErrorCode::message_too_large || is_batch_in_doubt_ ||
-                size == 0)
-                co_return sent;
             continue;
         }
+        if (!sent && options_.executes) co_return sent;
+        if (!sent)
+            report_.check_error =
+                fmt::format("{}-{}: {}", to.topic, to.partition.value(), sent.error().detail);
+        if (report_.check_error.empty()) report_.accepted += static_cast<int64_t>(count);
         for (const Outgoing& one : batch) {
             ++report_.counts[{to.topic, one.cause}].records;
             if (one.may_repeat) report_.repeats[to].add(one.original);
@@ -423,6 +458,18 @@ Task<Status> Redrive::append_all(Window& window,
         records = records.subspan(count);
     }
     co_return Status();
+}
+
+std::vector<RecordToSend> Redrive::records_of(std::span<const Outgoing> batch) {
+    std::vector<RecordToSend> records;
+    records.reserve(batch.size());
+    for (const Outgoing& one : batch) records.push_back(one.record);
+    return records;
+}
+
+Task<Status> Redrive::check(const TopicPartition& to, std::span<const Outgoing> batch) {
+    if (options_.check == nullptr || !report_.check_error.empty()) co_return Status();
+    co_return co_await options_.check->check(to, records_of(batch), deadline());
 }
 
 Task<Status> Redrive::append(Window& window,
@@ -438,12 +485,9 @@ Task<Status> Redrive::append(Window& window,
     CO_TRY_STATUS(co_await progress_.save(window.partition, sending));
     report_.unrecorded.clear();
 
-    std::vector<RecordToSend> records;
-    records.reserve(batch.size());
-    for (const Outgoing& one : batch) records.push_back(one.record);
     is_batch_in_doubt_ = false;
     const auto sent =
-        co_await producer_.append(to.topic, to.partition.value(), std::move(records), deadline());
+        co_await producer_.append(to.topic, to.partition.value(), records_of(batch), deadline());
     is_batch_in_doubt_ =
         !sent && (is_batch_in_doubt_ || !is_certainly_not_stored(sent.error().code));
     if (sent) position.next.second = batch_end;

@@ -5,6 +5,7 @@
 // whose outcome is known, and every record that may repeat is reported. One redrive of a group runs at a time.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -20,6 +21,17 @@
 
 namespace ottla::client {
 
+/// Tells a dry run whether a partition would take these records as one batch.
+class AppendCheck {
+public:
+    virtual Task<Status> check(TopicPartition to,
+                               std::vector<RecordToSend> records,
+                               Instant deadline) = 0;
+
+protected:
+    ~AppendCheck() = default;
+};
+
 struct RedriveOptions {
     std::string group;
     /// Empty: the group's dead-letter topic.
@@ -27,6 +39,8 @@ struct RedriveOptions {
     /// Empty: all.
     std::string cause;
     bool executes = false;
+    /// Optional, for a dry run. It outlives the redrive.
+    AppendCheck* check = nullptr;
     /// Of each request.
     Duration timeout{};
     /// It returns soon afterwards, once it has made progress.
@@ -81,8 +95,12 @@ struct RedriveReport {
     std::map<TopicPartition, Records> repeats;
     /// After an error, the records that may be stored without a position that says so. The next redrive sends them again.
     std::map<TopicPartition, Records> unrecorded;
-    /// Only a dry run finds this out.
-    bool is_other_running = false;
+    /// Only a dry run finds this out: if another redrive is running, how long its lock would outlast it.
+    std::optional<std::chrono::seconds> other_lock;
+    /// The first error of `RedriveOptions::check`, at which the redrive would stop.
+    std::string check_error;
+    /// The records that were sent, or that would be before that error.
+    int64_t accepted = 0;
 };
 
 /// "3 records at offsets 4 to 9 of jobs-0", for each partition.
@@ -138,11 +156,13 @@ private:
                                             const TopicPartition& source,
                                             const Letters::value_type& letter,
                                             const ConsumedRecord* original);
-    /// Splits the batch if the topic finds it too large.
+    /// Splits the batch if the topic finds it too large. It may pause between two batches.
     Task<Status> append_all(Window& window,
                             const TopicPartition& to,
                             std::span<const Outgoing> records);
     Task<Status> append(Window& window, const TopicPartition& to, std::span<const Outgoing> batch);
+    Task<Status> check(const TopicPartition& to, std::span<const Outgoing> batch);
+    static std::vector<RecordToSend> records_of(std::span<const Outgoing> batch);
 
     Client& client_;
     const RedriveOptions options_;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -18,8 +19,6 @@ namespace ottla::client {
 
 class RedriveLock {
 public:
-    static constexpr std::chrono::seconds kSessionTimeout{15};
-
     /// `run` is unique. `timeout` is that of each request.
     RedriveLock(Client& client, std::string group, std::string run, Duration timeout)
         : client_(client),
@@ -32,8 +31,8 @@ public:
     Task<Status> acquire(std::string topic);
     /// Fails if the session has expired.
     Task<Status> heartbeat();
-    /// Whether any run holds it.
-    Task<Result<bool>> is_taken();
+    /// The session timeout of the run that holds it. Nothing if none does.
+    Task<Result<std::optional<std::chrono::seconds>>> session_of_holder();
     /// Call it before the destructor. Without `releases`, the lock stays until its session expires.
     Task<> close(bool releases);
 
@@ -44,13 +43,15 @@ private:
     [[nodiscard]] Instant deadline() const { return client_.runtime().now() + timeout_; }
     template <class Request>
     auto call(Request request) -> decltype(std::declval<Connection&>().call(request, Instant()));
-    Task<Status> join(std::string topic, std::chrono::milliseconds session_timeout);
+    Task<Status> join(std::string topic, std::chrono::seconds session_timeout);
     Task<> keep_alive();
 
     Client& client_;
     const std::string group_;
     const std::string run_;
     const Duration timeout_;
+    /// The run and its session timeout, which DescribeGroups shows in no other way.
+    std::string instance_;
     CommitAs member_;
     Background heartbeats_;
 };

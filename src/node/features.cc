@@ -68,7 +68,8 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& queues = shard.add<admin::QueueMonitor>(share.reporter);
     forwarded.add(admin::QueueMonitor::kCall, queues);
     auto& health = shard.add<admin::Admin>(monitor, queues, mirrors.reporter, node);
-    auto& calls = shard.add<console::Calls>(frontend, health, health, node, registry.schemas);
+    const console::Registry schemas{registry.schemas, registry.validator};
+    auto& calls = shard.add<console::Calls>(frontend, health, health, node, schemas);
     shard.add<console::Console>(calls, node);
     forwarded.add("", calls);
     auto& administration =

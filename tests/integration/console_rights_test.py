@@ -2,7 +2,7 @@
 """Runs every call of the console as users with few rights and as a remote browser without a login, and searches the
 responses for what they may not see. A call that is missing from `requests` fails the test.
 
-It covers features/console/filtered_calls and features/console/preview_calls.
+It covers features/console/filtered_calls, features/console/preview_calls and features/console/append_check.
 """
 import base64
 import contextlib
@@ -71,10 +71,10 @@ def requests(topic, groups):
         **dict.fromkeys(["CheckCreateTopics", "CreateTopics"], (new_topics,)),
         **dict.fromkeys(["CheckProduce", "Produce"], (record,)),
         **dict.fromkeys(["CheckUndelete", "Undelete"], (undeleted,)),
+        **dict.fromkeys(["CheckRedrive", "DeadLetters"], [{"group": one} for one in groups]),
         **dict.fromkeys(["SetUser", "DeleteUser"], (user,)),
         "AlterShareGroupOffsets": [{"groupId": one, "topics": partition(startOffset=1)} for one in groups],
         "Clients": [{}, {"topic": topic}],
-        "DeadLetters": [{"group": one} for one in groups],
         "DeleteAcls": [{"filters": [any_acl]}],
         "DeleteGroups": [{"groupsNames": groups}],
         "DeleteRecords": [{"topics": partition(offset=1)}],
@@ -87,6 +87,7 @@ def requests(topic, groups):
         "DescribeShareGroupOffsets": [offsets, offsets | {"ottlaDelivery": True}],
         "DescribeTransactions": [{"transactionalIds": [f"txn-{topic}"]}],
         "DescribeUserScramCredentials": [{"users": None}],
+        "Fingerprint": [{"call": "Records", "params": ranges}, {"call": "OffsetFetch", "params": offsets}],
         "History": [span, span | {"topic": topic}, *(span | {"group": one} for one in groups)],
         "ListOffsets": [{"replicaId": -1, "topics": partition(timestamp=-1)}],
         "ListPartitionReassignments": [{"topics": None}],
@@ -94,6 +95,7 @@ def requests(topic, groups):
         "Mirrors": [{}, {"name": "east"}],
         "OffsetCommit": [{"groupId": group, "topics": partition(committedOffset=1)}],
         "OffsetFetch": [offsets],
+        "OffsetForLeaderEpoch": [{"replicaId": -1, "topics": [{"topic": topic, "partitions": [{"leaderEpoch": 0}]}]}],
         "PartitionOfKey": [{"topic": topic, "key": "eA=="}],
         "Redrive": [{"group": group, "topic": topic, "ends": [{"partition": 0, "end": 1}], "run": "1"}],
         "Rights": [{"rights": [{"operation": "Read", "type": "topic", "name": topic}]}],

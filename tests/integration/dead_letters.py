@@ -13,14 +13,15 @@ def values(node, topic):
 class DeadLetters:
     """`counts` has the number of records for each topic."""
 
-    def __init__(self, cluster, group, counts):
+    def __init__(self, cluster, group, counts, partitions=1):
         self.node, self.counts, queue = cluster.nodes[0], counts, f"dlq.{group}"
         cli(self.node, "topic", "create", queue, "--config", "errors.deadletterqueue.group.enable=true")
         cli(self.node, "config", "alter", "group", group, "--set=share.auto.offset.reset=earliest",
             f"--set=errors.deadletterqueue.topic.name={queue}")
         for topic, count in counts.items():
-            cli(self.node, "topic", "create", topic)
-            cli(self.node, "produce", topic, stdin=b"".join(b"%d\n" % number for number in range(count)))
+            cli(self.node, "topic", "create", topic, "--partitions", str(partitions))
+            cli(self.node, "produce", topic, "--key-separator", ":",
+                stdin=b"".join(b"%d:%d\n" % (number, number) for number in range(count)))
             cli(self.node, "consume", topic, "--share", "--group", group, "--reject", "--max-messages", str(count))
         wait_until(lambda: ask(self.node, "topic", "describe", queue)[0]["log_end"] == sum(counts.values()))
 

@@ -37,7 +37,7 @@ public:
         if (done || !rows.rows.empty()) print(render(rows, session.format));
         if (report.aborted > 0)
             notice(fmt::format("skipped {} record(s) of aborted transactions", report.aborted));
-        if (report.is_other_running)
+        if (report.other_lock)
             notice(fmt::format("a redrive of group {} is running", options.group));
         if (!report.repeats.empty())
             notice(fmt::format(

@@ -1,6 +1,6 @@
 ottla_module(console PROTOCOL COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc logins.cc record_calls.cc
-        change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
+        append_check.cc change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
         schema_calls.cc recent_rates.cc traffic_history.cc
     UNIT command_calls.cc history_calls.cc queue_calls.cc user_client.cc
         history/cluster_events.cc history/event_log.cc history/fault_watcher.cc history/history_file.cc

@@ -3,7 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/crc32c.h"
+#include "base/json_writer.h"
 #include "base/uuid.h"
+#include "features/console/append_check.h"
 #include "features/console/change_log.h"
 #include "features/console/user_client.h"
 #include "web/forwarded_calls.h"
@@ -22,6 +25,8 @@ struct CallRow {
     ApiKey api{};
     int16_t version = 0;
 };
+
+JsonTask call_fingerprint(Calls& calls, Caller& caller, const Json& params);
 
 // FindCoordinator is not among them, because it can create a topic. tests/integration/console_rights_test.py runs every row.
 constexpr CallRow kCalls[] = {
@@ -42,6 +47,7 @@ constexpr CallRow kCalls[] = {
     {"SchemaDifference", Reach::read, call_schema_difference},
     {"Metadata", Reach::describe, nullptr, ApiKey::metadata, 10},
     {"ListOffsets", Reach::describe, nullptr, ApiKey::list_offsets, 7},
+    {"OffsetForLeaderEpoch", Reach::describe, nullptr, ApiKey::offset_for_leader_epoch, 4},
     {"DescribeQuorum", Reach::describe, nullptr, ApiKey::describe_quorum, 1},
     {"ListPartitionReassignments", Reach::describe, nullptr, ApiKey::list_partition_reassignments,
      0},
@@ -86,6 +92,7 @@ constexpr CallRow kCalls[] = {
     {"CreatePartitions", Reach::write, nullptr, ApiKey::create_partitions, 3},
     {"Rights", Reach::describe, call_rights},
     {"CountRecords", Reach::preview, call_count_records},
+    {"Fingerprint", Reach::preview, call_fingerprint},
     {"CheckAlterClientQuotas", Reach::preview, nullptr, ApiKey::alter_client_quotas, 1},
     {"CheckAlterConfigs", Reach::preview, nullptr, ApiKey::incremental_alter_configs, 1},
     {"CheckCreateAcls", Reach::preview, call_check_create_acls},
@@ -94,6 +101,7 @@ constexpr CallRow kCalls[] = {
     {"CheckDeleteRecords", Reach::preview, call_check_delete_records},
     {"CheckDeleteTopic", Reach::preview, call_check_delete_topic},
     {"CheckProduce", Reach::preview, call_check_produce},
+    {"CheckRedrive", Reach::preview, call_check_redrive},
     {"CheckRegisterSchema", Reach::preview, call_check_register_schema},
     {"CheckUndelete", Reach::preview, call_check_undelete},
 };
@@ -122,9 +130,52 @@ Status check_previewed_topics(const Caller& caller, const Json& params) {
 }
 
 JsonTask run_row(const CallRow& row, Calls& calls, Caller& caller, const Json& params) {
-    CO_TRY_STATUS(check_previewed_topics(caller, params));
     if (row.own != nullptr) co_return co_await row.own(calls, caller, params);
     co_return co_await caller.send_json(row.api, row.version, params, row.reach == Reach::preview);
+}
+
+/// A checksum of what the `call` of a read returns for its `params`. It reveals nothing that the user could not read.
+Task<Result<uint32_t>> fingerprint_of(Calls& calls, Caller& caller, const Json& read) {
+    const CallRow* const row = find_call(read.text("call").value_or(""));
+    const Json* const params = read.find("params");
+    if (row == nullptr || row->reach > Reach::read || params == nullptr ||
+        params->kind() != Json::Kind::object)
+        co_return fail(ErrorCode::invalid_request, "a fingerprint needs a read and its params");
+    CO_TRY(const std::string result, co_await run_row(*row, calls, caller, *params));
+    std::string_view lasting = result;
+    if (lasting.starts_with(R"({"throttleTimeMs":)"))
+        lasting.remove_prefix(lasting.find_first_of(",}"));
+    co_return crc32c(0, as_bytes(lasting));
+}
+
+JsonTask call_fingerprint(Calls& calls, Caller& caller, const Json& params) {
+    CO_TRY(const uint32_t fingerprint, co_await fingerprint_of(calls, caller, params));
+    co_return JsonWriter().number(int64_t{fingerprint}).take();
+}
+
+/// The page checks the same before it sends a change, but that request may be on its way for long.
+Task<Status> check_unchanged(Calls& calls, Caller& caller, const Json& params) {
+    constexpr size_t kMaxReads = 4;
+    const Json* const reads = params.find("unchanged");
+    if (reads == nullptr) co_return Status();
+    if (reads->items().size() > kMaxReads)
+        co_return fail(ErrorCode::invalid_request, "unchanged has too many reads");
+    for (const Json& read : reads->items()) {
+        const Result<uint32_t> now = co_await fingerprint_of(calls, caller, read);
+        if (now && read.integer("fingerprint") == int64_t{*now}) continue;
+        const std::string what = read.text("what").value_or("something");
+        // With this code, the page knows that the change was not made, and previews it again.
+        co_return fail(ErrorCode::invalid_update_version,
+                       now ? what + " has changed since the preview"
+                           : what + " cannot be read again: " + now.error().detail);
+    }
+    co_return Status();
+}
+
+JsonTask run_as_previewed(const CallRow& row, Calls& calls, Caller& caller, const Json& params) {
+    CO_TRY_STATUS(check_previewed_topics(caller, params));
+    CO_TRY_STATUS(co_await check_unchanged(calls, caller, params));
+    co_return co_await run_row(row, calls, caller, params);
 }
 
 Task<Status> add_author(history::Recorder& recorder, broker::AuthoredChange change) {
@@ -152,8 +203,9 @@ Task<> Calls::note_author(broker::AuthoredChange change) {
 }
 
 Task<broker::ConsoleResult> Calls::serve_forwarded(broker::ConsoleCall call) {
-    if (call.name == kUserRequestCall) {
+    if (call.name == kUserRequestCall || call.name == kAppendCheckCall) {
         auto serve = [&call](Calls& first) {
+            if (call.name == kAppendCheckCall) return serve_append_check(first, std::move(call));
             return serve_user_request(first.frontend_, first.node_view_, std::move(call));
         };
         const Result<Buffer> frame = co_await on(ShardIndex{0}, serve);
@@ -186,7 +238,7 @@ Task<Result<std::string>> Calls::run(broker::ConsoleCall call) {
         co_return fail(ErrorCode::invalid_request, "the parameters must be a JSON object");
     }
     Caller caller(frontend_, call, params->find(kIsRemoteParameter) != nullptr);
-    Result<std::string> result = co_await run_row(*row, *this, caller, *params);
+    Result<std::string> result = co_await run_as_previewed(*row, *this, caller, *params);
     if (row->reach == Reach::write) record_change(caller, row->name, *params, result);
     co_return result;
 }

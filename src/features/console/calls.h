@@ -3,7 +3,8 @@
 // of the same name; the others are declared below. The browser decides which node runs a call.
 //
 // Invariant: only the calls in the table of calls.cc exist, and only those whose Reach is `write` change anything. Each
-// of those that runs gets an audit entry. No call runs if a topic in its parameter `previewed` has another id by now.
+// of those that runs gets an audit entry. No call runs if a topic in its parameter `previewed` has another id by now, or if
+// a read in its parameter `unchanged` has another fingerprint.
 // Calls run on shard 0. The instances on other shards only pass forwarded calls there.
 #pragma once
 
@@ -12,6 +13,7 @@
 #include "contracts/change_authors.h"
 #include "contracts/health_report.h"
 #include "contracts/schema_registry.h"
+#include "contracts/schema_validation.h"
 #include "features/console/access.h"
 #include "features/console/caller.h"
 #include "features/console/history/recorder.h"
@@ -20,6 +22,11 @@ namespace ottla::console {
 
 /// Nothing for an unknown call.
 std::optional<Reach> reach_of(std::string_view call);
+
+struct Registry {
+    broker::SchemaRegistry& schemas;
+    broker::SchemaValidator& validator;
+};
 
 class Calls final : public broker::Feature,
                     public broker::ConsoleCallServer,
@@ -30,7 +37,7 @@ public:
           broker::HealthReporter& reporter,
           broker::LagReporter& lags,
           const broker::NodeView& node_view,
-          broker::SchemaRegistry& registry)
+          Registry registry)
         : Feature(services),
           frontend_(frontend),
           reporter_(reporter),
@@ -48,7 +55,8 @@ public:
 
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] broker::HealthReporter& reporter() const { return reporter_; }
-    [[nodiscard]] broker::SchemaRegistry& registry() const { return registry_; }
+    [[nodiscard]] broker::SchemaRegistry& registry() const { return registry_.schemas; }
+    [[nodiscard]] broker::SchemaValidator& validator() const { return registry_.validator; }
     [[nodiscard]] TrafficHistory& history() { return history_; }
     [[nodiscard]] history::Recorder& recorder() { return recorder_; }
     [[nodiscard]] broker::LagReporter& lags() const { return lags_; }
@@ -59,7 +67,7 @@ private:
     broker::HealthReporter& reporter_;
     broker::LagReporter& lags_;
     const broker::NodeView& node_view_;
-    broker::SchemaRegistry& registry_;
+    const Registry registry_;
     TrafficHistory history_;
     history::Recorder recorder_;
 };
@@ -93,8 +101,10 @@ JsonTask call_delete_user(Calls& calls, Caller& caller, const Json& params);
 // queue_calls.cc
 /// What is due in the queues of the `groups` that this broker coordinates.
 JsonTask call_queue_backlogs(Calls& calls, Caller& caller, const Json& params);
-/// The preview of a redrive of `group`, optionally for one `cause`.
+/// The dead letters of `group` that a redrive would send, optionally for one `cause`.
 JsonTask call_dead_letters(Calls& calls, Caller& caller, const Json& params);
+/// The same, with the first refusal that the redrive would get from a leader.
+JsonTask call_check_redrive(Calls& calls, Caller& caller, const Json& params);
 /// Carries it out, with the `topic` and the `ends` of the preview. It is repeated with the same `run` until it is complete.
 JsonTask call_redrive(Calls& calls, Caller& caller, const Json& params);
 
@@ -131,7 +141,7 @@ JsonTask call_subject(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params);
 /// Registers `draft` with the type and the references of the version `old`.
 JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params);
-/// The mode of the subject, and its version that has this schema already, or 0.
+/// The subject's version that has this schema already. Otherwise 0, unless the registry would refuse it.
 JsonTask call_check_register_schema(Calls& calls, Caller& caller, const Json& params);
 
 // filtered_calls.cc
@@ -154,6 +164,7 @@ JsonTask call_check_create_acls(Calls& calls, Caller& caller, const Json& params
 JsonTask call_partition_of_key(Calls& calls, Caller& caller, const Json& params);
 /// Writes `key`, `value` and `headers` to `partition` of `topic`, with acks=all.
 JsonTask call_produce(Calls& calls, Caller& caller, const Json& params);
+/// It belongs on the partition's leader, like the change.
 JsonTask call_check_produce(Calls& calls, Caller& caller, const Json& params);
 
 }  // namespace ottla::console

@@ -36,7 +36,8 @@ void write_without_secrets(const Json& json, JsonWriter& out) {
             out.open('{');
             for (size_t i = 0; i < json.keys().size(); ++i) {
                 const std::string& name = json.keys()[i];
-                if (!is_secret(json, name)) write_without_secrets(json.items()[i], out.key(name));
+                if (is_secret(json, name) || name == "unchanged") continue;
+                write_without_secrets(json.items()[i], out.key(name));
             }
             out.close('}');
             break;

@@ -144,6 +144,8 @@ JsonTask call_check_delete_topic(Calls& /*calls*/, Caller& caller, const Json& p
 JsonTask call_check_create_acls(Calls& /*calls*/, Caller& caller, const Json& params) {
     if (!caller.may(Operation::alter, ResourceType::cluster, security::kCluster))
         co_return std::unexpected(controller::not_authorized(ResourceType::cluster));
+    if (caller.services().metadata.access().authorizer() == nullptr)
+        co_return fail(ErrorCode::security_disabled, "this cluster has no authorizer");
     protocol::AnyMessage message(*protocol::find_message(
         protocol::MessageKind::request, static_cast<int16_t>(protocol::ApiKey::create_acls)));
     CO_TRY_STATUS(protocol::fill_from_json(params, message.layout(), message.get()));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The calls for queues: what is due, the dead letters, and their redrive. The last two work for a few seconds and say how far
-// they have come.
+// The calls for queues: what is due, the dead letters, and their redrive. All but the first work for a few seconds and say
+// how far they have come.
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -11,6 +11,7 @@
 #include "base/json_writer.h"
 #include "client/redrive.h"
 #include "config/internal_topic_names.h"
+#include "features/console/append_check.h"
 #include "features/console/calls.h"
 #include "features/console/user_client.h"
 
@@ -62,7 +63,8 @@ std::string report_json(const client::RedriveReport& report, const Status& done)
     out.open('{').key("topic").text(report.topic).key("isComplete").flag(report.is_complete);
     out.key("errorCode").number(done ? 0 : wire_code(done.error().code));
     out.key("errorMessage").text(done ? "" : done.error().detail);
-    out.key("isOtherRunning").flag(report.is_other_running);
+    out.key("otherLockSeconds").number(report.other_lock.value_or(std::chrono::seconds()).count());
+    out.key("checkError").text(report.check_error).key("accepted").number(report.accepted);
     out.key("repeats").text(client::describe_records(report.repeats));
     out.key("unrecorded").text(client::describe_records(report.unrecorded));
     out.key("aborted").number(report.aborted).key("ends").open('[');
@@ -89,16 +91,20 @@ std::string report_json(const client::RedriveReport& report, const Status& done)
     return out.close(']').close('}').take();
 }
 
-JsonTask run_redrive(Calls& calls, Caller& caller, const Json& params, bool executes) {
+JsonTask run_redrive(Calls& calls, Caller& caller, const Json& params, Reach reach) {
+    const bool executes = reach == Reach::write;
     CO_TRY(client::RedriveOptions options, redrive_options(params, executes));
     // FindCoordinator would create it.
     if (!caller.services().metadata.image().topic(broker::kGroupTopic))
         co_return fail(ErrorCode::not_found, "this group does not exist");
     UserClient user(caller, calls.node_view());
+    LeaderCheck check(calls, caller);
+    if (reach == Reach::preview) options.check = &check;
     options.timeout = user.deadline() - caller.runtime().now();
     options.pause_at = caller.runtime().now() + kRedriveSlice;
     client::Redrive redrive(user.client(), std::move(options));
     const Status done = co_await user.finish(redrive.run());
+    co_await check.close();
     // The report of a redrive that has failed says how far it came.
     if (!executes) CO_TRY_STATUS(done);
     co_return report_json(redrive.report(), done);
@@ -141,11 +147,15 @@ JsonTask call_queue_backlogs(Calls& calls, Caller& caller, const Json& params) {
 }
 
 JsonTask call_dead_letters(Calls& calls, Caller& caller, const Json& params) {
-    return run_redrive(calls, caller, params, false);
+    return run_redrive(calls, caller, params, Reach::read);
+}
+
+JsonTask call_check_redrive(Calls& calls, Caller& caller, const Json& params) {
+    return run_redrive(calls, caller, params, Reach::preview);
 }
 
 JsonTask call_redrive(Calls& calls, Caller& caller, const Json& params) {
-    return run_redrive(calls, caller, params, true);
+    return run_redrive(calls, caller, params, Reach::write);
 }
 
 }  // namespace ottla::console

@@ -44,6 +44,8 @@ struct Range {
     int32_t partition = 0;
     int64_t next = 0;
     int64_t end = 0;
+    /// If given, no leader of another epoch is read: its offsets may hold other records.
+    int32_t leader_epoch = -1;
     int64_t scanned = 0;
     /// Of those, the records that the filter could not read.
     int64_t unreadable = 0;
@@ -155,7 +157,10 @@ Task<Result<FetchedPartition>> RecordScan::fetch(const Range& range) {
     const auto bytes = static_cast<int32_t>(std::min<int64_t>(range.end - range.next, 1024) * 1024);
     const auto request = client::fetch_request(
         {topic_->name},
-        {{.partition = range.partition, .fetch_offset = range.next, .partition_max_bytes = bytes}},
+        {{.partition = range.partition,
+          .current_leader_epoch = range.leader_epoch,
+          .fetch_offset = range.next,
+          .partition_max_bytes = bytes}},
         {is_committed_ ? client::Isolation::read_committed : client::Isolation::read_uncommitted});
     Buffer body = protocol::encode(kFetchVersion, request).flatten();
     CO_TRY(body, co_await caller_.send(protocol::ApiKey::fetch, kFetchVersion, std::move(body)));
@@ -366,9 +371,9 @@ Result<std::span<const Json>> ranges_in(const Json& params) {
     return ranges->items();
 }
 
-int32_t partition_in(const Json& entry) {
+int32_t index_in(const Json& entry, std::string_view key) {
     return static_cast<int32_t>(
-        std::clamp<int64_t>(entry.integer("partition").value_or(-1), -1, INT32_MAX));
+        std::clamp<int64_t>(entry.integer(key).value_or(-1), -1, INT32_MAX));
 }
 
 int64_t offset_in(const Json& entry, std::string_view key) {
@@ -391,7 +396,8 @@ JsonTask call_records(Calls& calls, Caller& caller, const Json& params) {
     JsonWriter out;
     out.open('{').key("partitions").open('[');
     for (const Json& entry : wanted) {
-        Range range{partition_in(entry), offset_in(entry, "offset"), offset_in(entry, "end")};
+        Range range{index_in(entry, "partition"), offset_in(entry, "offset"),
+                    offset_in(entry, "end"), index_in(entry, "currentLeaderEpoch")};
         Status scanned;
         if (range.next < range.end && !scan.is_full()) {
             scanned = co_await scan.scan(range);
@@ -426,7 +432,8 @@ JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
         const Result<metadata::TopicPtr> topic = caller.topic_in(entry);
         UnreadTime time;
         if (topic) {
-            const broker::PartitionKey key{(*topic)->id, PartitionIndex{partition_in(entry)}};
+            const broker::PartitionKey key{(*topic)->id,
+                                           PartitionIndex{index_in(entry, "partition")}};
             const auto work =
                 [key, offset = Offset{offset_in(entry, "offset")}](server::Frontend& there) {
                     return timestamp_at(there.services().partitions, key, offset);

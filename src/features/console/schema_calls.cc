@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/json_writer.h"
-#include "base/uri.h"
 #include "features/console/calls.h"
 #include "features/console/registry_client.h"
 #include "ottla/workers.h"
@@ -94,14 +93,16 @@ JsonTask call_register_schema(Calls& calls, Caller& caller, const Json& params) 
 JsonTask call_check_register_schema(Calls& calls, Caller& caller, const Json& params) {
     RegistryClient registry(calls.registry(), caller);
     CO_TRY(const client::SchemaEntry entry, co_await load_draft(registry, params));
-    const std::string path = "/mode/" + uri_encoded(entry.subject) + "?defaultToGlobal=true";
-    CO_TRY(const Json mode, co_await registry.call("GET", path));
     const auto stored = co_await registry.look_up(entry, false);
     if (!stored && stored.error().code != ErrorCode::not_found)
         co_return std::unexpected(stored.error());
-    JsonWriter out;
-    out.open('{').key("mode").text(mode.text("mode").value_or(""));
-    co_return out.key("version").number(stored ? stored->version : 0).close('}').take();
+    if (!stored) CO_TRY_STATUS(co_await registry.check_registration(entry));
+    co_return JsonWriter()
+        .open('{')
+        .key("version")
+        .number(stored ? stored->version : 0)
+        .close('}')
+        .take();
 }
 
 JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params) {

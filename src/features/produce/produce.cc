@@ -204,8 +204,9 @@ AppendOutcome Produce::check_and_append(replication::Partition& partition,
                                         WallTime now) {
     replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
     params.must_be_admitted = metadata_.verifies_transactions();
-    if (schemas_.applies_to(partition)) {
-        if (!item.check) item.check = schemas_.check_for(partition);
+    const std::string& topic = partition.log_name().topic;
+    if (const ProduceRules& rules = partition.config().rules; schemas_.applies_to(topic, rules)) {
+        if (!item.check) item.check = schemas_.check_for(partition.topic_id(), topic, rules);
         params.check = item.check.get();
     }
     AppendOutcome outcome = partition.append_as_leader(params, now, codecs_);

@@ -10,6 +10,7 @@
 #include "audit/queue.h"
 #include "base/printable.h"
 #include "config/http_listeners.h"
+#include "contracts/schema_validation.h"
 #include "metadata/extensions.h"
 #include "ottla/log.h"
 #include "ottla/workers.h"
@@ -76,14 +77,17 @@ Task<broker::RegistryResponse> Calls::call(broker::RegistryCall call) {
     if (!is_enabled())
         co_return to_response(
             api_error(503, "The schema registry is off (schema.registry.listener)"));
+    const bool is_dry_run = call.method.starts_with(broker::kDryRunMethodPrefix);
+    if (is_dry_run) call.method.erase(0, broker::kDryRunMethodPrefix.size());
     const ApiResult<Request> request = route_call(call);
     if (!request) co_return to_response(std::unexpected(request.error()));
     Evaluation evaluation = co_await read(call, *request);
     record_decisions(call, evaluation);
     if (!evaluation.outcome.needs_later_stage())
         co_return to_response(std::move(evaluation.outcome.result));
+    if (is_dry_run) call.method.insert(0, broker::kDryRunMethodPrefix);
     broker::RegistryResponse response = co_await change(call);
-    record_change(call, response);
+    if (!is_dry_run) record_change(call, response);
     co_return response;
 }
 

@@ -60,13 +60,13 @@ std::string tag_text(const schemas::SchemaTag& tag) {
 
 class Validator::IdCheck final : public broker::SchemaCheck {
 public:
-    IdCheck(Validator& owner, const replication::Partition& partition)
+    IdCheck(Validator& owner, const Uuid& topic_id, std::string topic, const ProduceRules& rules)
         : owner_(owner),
-          topic_id_(partition.topic_id()),
+          topic_id_(topic_id),
           revision_(owner.store_.revision()),
-          topic_(partition.log_name().topic),
-          key_{"key", schemas::kKeySchemaHeader, partition.config().rules.key_subject},
-          value_{"value", schemas::kValueSchemaHeader, partition.config().rules.value_subject} {}
+          topic_(std::move(topic)),
+          key_{"key", schemas::kKeySchemaHeader, rules.key_subject},
+          value_{"value", schemas::kValueSchemaHeader, rules.value_subject} {}
 
     bool accepts(const Record& record) override {
         return accepts(key_, record.key, record.headers) &&
@@ -77,12 +77,10 @@ public:
         return needs_catching_up_ || !unnamed_.empty();
     }
     Task<Status> resolve() override;
-    /// Whether all that it remembers also holds for the next batch of that partition.
-    [[nodiscard]] bool is_reusable_for(const replication::Partition& partition) const {
-        const ProduceRules& rules = partition.config().rules;
-        return topic_id_ == partition.topic_id() && revision_ == owner_.store_.revision() &&
-               reason_.empty() && key_.strategy == rules.key_subject &&
-               value_.strategy == rules.value_subject;
+    /// Whether all that it remembers also holds for the next batch of that topic.
+    [[nodiscard]] bool is_reusable_for(const Uuid& topic_id, const ProduceRules& rules) const {
+        return topic_id_ == topic_id && revision_ == owner_.store_.revision() && reason_.empty() &&
+               key_.strategy == rules.key_subject && value_.strategy == rules.value_subject;
     }
 
 private:
@@ -239,17 +237,19 @@ Task<Status> Validator::catch_up() {
     co_return unavailable_;
 }
 
-bool Validator::is_registry_topic(const replication::Partition& partition) const {
-    return metadata::is_registry_topic(services_.metadata.image(), partition.log_name().topic);
+bool Validator::is_registry_topic(std::string_view topic) const {
+    return metadata::is_registry_topic(services_.metadata.image(), topic);
 }
 
-std::shared_ptr<broker::SchemaCheck> Validator::check_for(const replication::Partition& partition) {
-    if (is_registry_topic(partition)) return std::make_shared<OwnTopicCheck>(external_);
+std::shared_ptr<broker::SchemaCheck> Validator::check_for(const Uuid& topic_id,
+                                                          const std::string& topic,
+                                                          const ProduceRules& rules) {
+    if (is_registry_topic(topic)) return std::make_shared<OwnTopicCheck>(external_);
     recent_.resize(kRecentChecks);
     std::shared_ptr<IdCheck>& check =
-        recent_[broker::placement_hash({partition.topic_id(), PartitionIndex{0}}) % kRecentChecks];
-    if (check.use_count() != 1 || !check->is_reusable_for(partition))
-        check = std::make_shared<IdCheck>(*this, partition);
+        recent_[broker::placement_hash({topic_id, PartitionIndex{0}}) % kRecentChecks];
+    if (check.use_count() != 1 || !check->is_reusable_for(topic_id, rules))
+        check = std::make_shared<IdCheck>(*this, topic_id, topic, rules);
     return check;
 }
 

@@ -29,8 +29,9 @@ public:
           calls_(calls),
           external_(external) {}
 
-    std::shared_ptr<broker::SchemaCheck> check_for(
-        const replication::Partition& partition) override;
+    std::shared_ptr<broker::SchemaCheck> check_for(const Uuid& topic_id,
+                                                   const std::string& topic,
+                                                   const ProduceRules& rules) override;
 
 private:
     class IdCheck;
@@ -39,7 +40,7 @@ private:
     /// Empty for a type without a name.
     using RecordNames = std::map<RecordType, std::string>;
 
-    [[nodiscard]] bool is_registry_topic(const replication::Partition& partition) const override;
+    [[nodiscard]] bool is_registry_topic(std::string_view topic) const override;
     Task<Status> catch_up();
 
     const broker::Services& services_;

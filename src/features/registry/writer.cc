@@ -10,6 +10,7 @@
 #include "base/settings/registry.h"
 #include "base/settings/topic.h"
 #include "config/node_facts.h"
+#include "contracts/schema_validation.h"
 #include "coordinator/state_partition.h"
 #include "metadata/extensions.h"
 #include "metadata/mirrors.h"
@@ -63,6 +64,8 @@ Decided decide_changes(const Changes& changes,
     for (broker::RegistryCall call : changes.calls) {
         options.imports = call.method.starts_with(kMirrorMethodPrefix);
         if (options.imports) call.method.erase(0, kMirrorMethodPrefix.size());
+        const bool is_dry_run = call.method.starts_with(broker::kDryRunMethodPrefix);
+        if (is_dry_run) call.method.erase(0, broker::kDryRunMethodPrefix.size());
         const ApiResult<Request> request = route_call(call);
         Permissions everything;
         Outcome outcome{"{}"};
@@ -86,6 +89,7 @@ Decided decide_changes(const Changes& changes,
             outcome = {api_error(kNotPermitted,
                                  "The registry is read-only while another one runs: group "
                                  "schema-registry has members")};
+        if (is_dry_run) outcome.records.clear();
         for (TopicRecord& record : outcome.records) {
             replay(state, {record.key, record.value});
             decided.records.push_back(std::move(record));

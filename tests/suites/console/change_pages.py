@@ -179,6 +179,62 @@ class Flow(Changes):
             self.ends(NOTHING, "created again since the preview")
             self.assertEqual(self.column("log_start", "topic", "describe", "again"), [0])
 
+    def test_the_broker_refuses_a_change_that_another_has_overtaken_on_its_way(self):
+        self.topic("raced", 1, 3, "retention.ms=-1", "cleanup.policy=")
+        self.do("group", "reset-offsets", "racer", "--topic", "raced", "--to-earliest", "--execute")
+        self.do("quota", "set", "producer_byte_rate=1000", "--user", "racer")
+        self.do("schema", "register", "raced", "-", "--type=avro", stdin=b'"int"')
+        settings, alter = ["topics", "raced", "settings"], "config alter topic raced --set "
+        self.open(self.node)
+        for call, route, button, fields, verb, other, stdin, state in (
+                ("IncrementalAlterConfigs", settings, "Edit segment.ms", {"Value": "1 h"}, "Save",
+                 alter + "segment.ms=86400000", None, "config describe topic raced"),
+                ("IncrementalAlterConfigs", settings, "Edit retention.ms", {"Value": "7"}, "Save",
+                 alter + "cleanup.policy=delete", None, "config describe topic raced"),
+                ("OffsetCommit", ["groups", "racer"], "Reset offsets", {"Reset to": "shift", "Records": "1"}, "Reset",
+                 "group reset-offsets racer --topic raced --to-latest --execute", None, "group describe racer"),
+                ("AlterClientQuotas", ["clients"], "Remove: user racer", None, "Remove",
+                 "quota set producer_byte_rate=2000 --user racer", None, "quota list"),
+                ("SetUser", ["users"], "New user", {"Name": "racer", "Password": "p", "Password again": "p"}, "Save",
+                 "user set racer --iterations 8192", b"first\n", "user list"),
+                ("RegisterSchema", ["schemas", "raced"], "New version", {"New schema": '"double"'}, "Register",
+                 "schema register raced - --type=avro", b'"long"', "schema get raced")):
+            with self.subTest(button):
+                self.preview(route, button, fields)
+                held = self.fault(call, "hang")
+                self.press(verb)
+                held.wait()
+                self.do(*other.split(), stdin=stdin)
+                overtaken = self.do(*state.split()).stdout
+                held.end()
+                self.ends(NOTHING, "has changed since the preview")
+                self.assertEqual(self.do(*state.split()).stdout, overtaken)
+
+    def test_the_preview_of_a_record_has_the_checks_of_its_leader(self):
+        self.topic("typed", 1, 0, "confluent.value.schema.validation=true")
+        for subject, schema in (("typed-value", b'"float"'), ("untyped", b'"bytes"')):
+            self.do("schema", "register", subject, "-", "--type=avro", stdin=schema)
+        self.open(self.node)
+        ids = [Console(self.node.admin).call("Subject", {"subject": one})["id"] for one in ("typed-value", "untyped")]
+        own, other, unknown = ({"Value format": "hex", "Value": f"00{one:08x}00000000"} for one in (*ids, 999))
+        for topic, fields, reason in (("typed", {"Value": "v"}, "does not begin with a schema id"),
+                                      ("typed", unknown, "schema id 999, which is not registered"),
+                                      ("typed", other, "is not registered under the subject"),
+                                      ("_schemas", {"Key": "k", "Value": "v"}, "cannot produce to _schemas")):
+            with self.subTest(reason):
+                self.preview(["topics", topic], "Produce record", fields)
+                self.ends(NOTHING, reason)
+        self.preview(["topics", "typed"], "Produce record", own, "cannot be taken back")
+        self.assertEqual(self.column("log_end", "topic", "describe", "typed"), [0])
+        self.fill({}, "Produce", "offset 0")
+
+        self.topic("spread", 3)
+        partition = self.column("leader", "topic", "describe", "spread").index(2)
+        self.do("config", "alter", "broker", "2", "--set", "message.max.bytes=5000")
+        self.addCleanup(self.do, "config", "alter", "broker", "2", "--unset", "message.max.bytes")
+        self.preview(["topics", "spread"], "Produce record", {"Value": "v" * 6000, "Partition": str(partition)})
+        self.ends(NOTHING, "5000")
+
     def test_a_change_of_several_parts_says_which_are_done(self):
         self.topic("wide", 3, 2)
         self.do("acl", "allow", "eve", "read", "topic:wide")
@@ -227,12 +283,16 @@ class Flow(Changes):
         twice = message("string a = 1;", "string b = 2;", "string c = 2;")
         self.fill({"New schema": twice}, "Preview", "uses the field number 2 twice, for b and c")
         self.screenshots("register-warning")
+        self.press("Back")
+        self.do("config", "alter", "topic", "_schemas", "--set", "max.message.bytes=2000")
+        self.addCleanup(self.do, "config", "alter", "topic", "_schemas", "--unset", "max.message.bytes")
+        self.fill({"New schema": message("string a = 1;", "string b = 2;", f"string {'c' * 3000} = 3;")}, "Preview",
+                  "The schema is too large")
         listener = next(one for one in self.node.overrides if one.startswith("schema.registry.listener"))
         urllib.request.urlopen(urllib.request.Request(
             f"http://{listener.split('=')[1]}/mode/p", json.dumps({"mode": "READONLY"}).encode(),
             {"Content-Type": "application/json"}, method="PUT")).close()
-        self.press("Back")
-        self.fill({}, "Preview", "in the mode READONLY")
+        self.fill({"New schema": twice}, "Preview", "is in read-only mode")
 
 
 class Previews(Changes):
@@ -370,6 +430,8 @@ class Previews(Changes):
                 (["topics", "guarded"], "Delete topic", None, "ottla.deletion.protection"),
                 (["topics", "guarded"], "Delete records", {"Delete": "end"}, "ottla.deletion.protection"),
                 (["topics", "guarded", "settings"], "Edit retention.ms", {"Value": "7"}, "ottla.deletion.protection"),
+                (["users"], "New user", {"Name": "u", "Password": "p" * 32_001, "Password again": "p" * 32_001},
+                 "at most 32,000 bytes"),
                 (["topics"], "New topic", {"Name": "keyed"}, "already exists"),
                 (["topics"], "New topic", {"Name": "many", "Replication factor": "4"}, "eplication factor")):
             with self.subTest(button, reason=reason):
@@ -407,24 +469,63 @@ class Previews(Changes):
 
 
 class Redrives(Changes):
-    # With this minimum, the lock of a redrive that has died lasts 45 s.
-    settings = ("group.initial.rebalance.delay.ms=3000", "group.min.session.timeout.ms=45000",
+    # The delay is longer than the page waits for a call. With this minimum, the lock of a dead redrive lasts 45 s.
+    settings = ("group.initial.rebalance.delay.ms=20000", "group.min.session.timeout.ms=45000",
                 "share.coordinator.state.topic.num.partitions=1")
 
     def test_a_failure_that_is_known_repeats_nothing(self):
         letters = DeadLetters(self.cluster, "known", {"known.a": 3, "known.b": 2})
         self.do("config", "alter", "topic", "known.b", "--set", "min.insync.replicas=3")
+        self.open(self.node)
+        self.preview(["groups", "known"], "Redrive", {}, "Send 5 records")
         self.take_down(self.cluster.nodes[2])
         wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 2)
-        self.open(self.node)
-        for count, outcome, rest in ((5, PARTLY, "Not done: the other 2 records."), (2, NOTHING, "not saved")):
-            self.preview(["groups", "known"], "Redrive", {})
-            self.press(f"Send {count} records")
-            self.ends(outcome, "in-sync replicas", rest)
+        self.press("Send 5 records")
+        self.ends(PARTLY, "in-sync replicas", "Not done: the other 2 records.")
+        self.preview(["groups", "known"], "Redrive", {})
+        self.ends(NOTHING, "would be refused by known.b-0", "min.insync.replicas")
         self.cluster.nodes[2].start()
         wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 3)
         self.preview(["groups", "known"], "Redrive", {})
         self.confirm("Send 2 records")
+        letters.assert_each_sent_once()
+
+    def test_the_preview_refuses_what_a_topic_would_and_names_what_may_repeat(self):
+        letters = DeadLetters(self.cluster, "fit", {"fit.a": 30, "fit.b": 2})
+        self.open(self.node)
+        # One record of fit.a fits, but not all in one batch.
+        self.do("config", "alter", "topic", "fit.a", "--set", "max.message.bytes=120")
+        self.do("config", "alter", "topic", "fit.b", "--set", "max.message.bytes=65")
+        self.preview(["groups", "fit"], "Redrive", {}, "Only 30 of 32 records can be sent now", "fit.b-0")
+        self.press("Send 30 of 32 records")
+        self.ends(PARTLY, "Done: 30 of 32 records.")
+        self.preview(["groups", "fit"], "Redrive", {})
+        self.ends(NOTHING, "would be refused by fit.b-0", "max.message.bytes")
+        self.do("config", "alter", "topic", "fit.b", "--unset", "max.message.bytes",
+                "--set", "confluent.value.schema.validation=true")
+        self.preview(["groups", "fit"], "Redrive", {})
+        self.ends(NOTHING, "would be refused by fit.b-0", "does not begin with a schema id")
+        self.do("config", "alter", "topic", "fit.b", "--unset", "confluent.value.schema.validation")
+
+        # This is the position of a redrive that has died while it sent the first record of fit.b.
+        position = {"partitionIndex": 0, "committedOffset": 0, "committedMetadata": "redrive-1 32 0 1 0 fit.b"}
+        commit = {"groupId": "fit.redrive", "topics": [{"name": "dlq.fit", "partitions": [position]}]}
+        for node in (1, 2, 3):  # One is the coordinator.
+            Console(self.node.admin).call("OffsetCommit", commit, node)
+        self.preview(["groups", "fit"], "Redrive", {}, "may have sent the record at offset 0 of fit.b-0 already")
+        self.confirm("Send 2 records")
+        self.ends("Done", "may have repeated: the record at offset 0 of fit.b-0")
+        letters.assert_each_sent_once()
+
+    def test_the_dead_letters_of_more_partitions_than_a_window_has_are_each_sent_once(self):
+        letters = DeadLetters(self.cluster, "wide", {"wide.a": 200}, partitions=40)
+        self.open(self.node)
+        sent = 0
+        while sent < 200:  # On a busy machine, a preview covers only a part.
+            self.preview(["groups", "wide"], "Redrive", {})
+            verb = self.page.get_by_role("button", name=re.compile("^Send ")).inner_text()
+            self.confirm(verb)
+            sent += int(verb.split()[1])
         letters.assert_each_sent_once()
 
     def test_a_lost_response_repeats_nothing(self):
@@ -452,9 +553,9 @@ class Redrives(Changes):
         page.keyboard.press("Escape")
         self.see(re.compile(r"[1-9][\d,]* of [\d,]+ records"), within=".outcomes")
         self.page.get_by_role("button", name="Redrive", exact=True).click()
-        self.fill({}, "Preview", "Another redrive of this group is running")
+        self.fill({}, "Preview", "Another redrive of this group is running. If it has died, try again in 45 s.")
         second = cli(self.node, "group", "redrive", "long", "--execute", check=False)
-        self.assertIn(b"another redrive is running", second.stderr)
+        self.assertRegex(second.stderr, b"another redrive is running.* try again in 45 s")
         self.screenshots("redrive-refused")
         page.close()
         wait_until(lambda: b"is running" not in self.do("group", "redrive", "long").stderr, limit=120)
@@ -494,6 +595,10 @@ class Rights(Changes):
                 self.go(*route)
             self.see(text)
             expect(changes).to_have_text(offered)
+        page.set_viewport_size({"width": 911, "height": 440})
+        log_out = page.get_by_role("button", name="Log out")
+        log_out.scroll_into_view_if_needed()
+        expect(log_out).to_be_in_viewport(ratio=0.9)
         self.go("topics", "t")
         self.press("Produce record")
         self.do("acl", "deny", "User:team:alice", "write", "topic:t")

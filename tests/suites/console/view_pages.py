@@ -186,6 +186,30 @@ class NothingLeftOut(Views):
         self.see("about 6 new: 6 shown")
         expect(self.page.locator("button.record .offset")).to_have_text([str(at) for at in range(9, -1, -1)])
 
+    def test_the_tail_finds_a_truncation_after_which_the_log_has_grown_again(self):
+        first, second, third = self.cluster.nodes
+        configs = {"unclean.leader.election.enable": "true", "min.insync.replicas": "1"}
+        self.connect(1).succeed("CreateTopics", 7, {"timeout_ms": 30_000, "topics": [{
+            "name": "regrown", "num_partitions": -1, "replication_factor": -1,
+            "assignments": [{"partition_index": 0, "broker_ids": [2, 3]}],
+            "configs": [{"name": name, "value": value} for name, value in configs.items()]}]})
+        cli(first, "produce", "regrown", stdin=b"kept\n" * 4)
+        self.open_tail("regrown")
+        self.take_down(third)
+        cli(first, "produce", "regrown", stdin=b"lost\n" * 6)
+        self.see("live · 6 new: 6 shown")
+        held = self.fault("Metadata", "hang", times=None)
+        held.wait(2)
+        self.take_down(second)
+        third.start()
+        wait_until(lambda: is_ready(third) and self.connect(3).partitions("regrown")[0][0] == 3)
+        self.write([self.connect(3)], "regrown", 0, [b"new"] * 8)
+        lost = self.fault("OffsetForLeaderEpoch", "lose")
+        held.end()
+        lost.wait()
+        self.see("Partition 0 was truncated to offset 4", "about 14 new: 14 shown")
+        expect(self.page.locator("button.record .value")).to_have_text(["new"] * 8 + ["kept"] * 4)
+
     def test_a_search_finds_what_the_page_shows(self):
         leaders = self.create("people", 3)
         values = [json.dumps({"name": "Müller 😀", "customer": {"id": 987654}}), '{"path":"a\\/b","paid":"true"}',
@@ -321,6 +345,8 @@ class OldData(Views):
         page = self.open(self.node)
         self.see("The cluster is healthy", "Follower")
         expect(page.locator(".four .value")).to_contain_text(["3 of 3", re.compile("^2$"), re.compile("^18$")])
+        metrics = [page.request.get(f"http://127.0.0.1:{node.admin}/metrics").text() for node in self.cluster.nodes]
+        self.assertRegex("".join(metrics), r"(?m)^ottla_cluster_partitions 21$")
         self.take_down(self.node)
         self.see(OLD, "Node 1, which serves this console, does not respond")
         self.assertTrue(self.is_gray(page.get_by_text("Ready", exact=True).first))
@@ -367,7 +393,7 @@ class RevokedRights(Views):
 
 
 class DeadSource(Views):
-    def test_a_mirror_whose_source_is_dead_is_stalled(self):
+    def test_a_mirror_whose_source_is_dead_is_stalled_also_after_a_restart(self):
         source = self.enterContext(Node())
         cli(source, "produce", "remote", stdin=b"x\n")
         cli(self.node, "mirror", "create", "east", "--source", source.address)
@@ -380,6 +406,16 @@ class DeadSource(Views):
         self.go("mirrors", "east")
         expect(self.row("remote").locator(".badge.bad")).to_have_text("Stalled")
         self.screenshots("mirror-stalled")
+        for node in self.cluster.nodes:
+            node.restart("stop")
+            wait_until(lambda: all(map(is_ready, self.cluster.nodes)))
+        page = self.open(self.node, "mirrors")
+        expect(self.row("east")).to_have_count(1)
+        self.assertEqual(page.locator("tbody .badge.good").count(), 0)
+        expect(self.row("east").locator(".badge.bad")).to_have_text("Stalled")
+        expect(self.row("east").locator("[data-label=Lag]")).to_have_text("–")
+        self.go("mirrors", "east")
+        expect(self.row("remote").locator(".badge.bad")).to_have_text("Stalled")
 
 
 class ChartsAfterAStart(Views):

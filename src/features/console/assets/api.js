@@ -9,6 +9,7 @@ import { capitalized } from "./format.js";
  * @property {string} version
  * @property {number} nodeId of the node that serves the console
  * @property {string} user empty without a login
+ * @property {string} certificateUser that of the browser's client certificate, which counts only without a token
  * @property {boolean} needsLogin
  * @property {boolean} passwordLogin
  * @property {boolean} tokenLogin
@@ -56,6 +57,13 @@ const UNCERTAIN_ERRORS = new Set([
 let errorNames = [];
 /** @type {string | null} that of the user whom this tab shows, whatever another tab has stored since */
 let token = null;
+/** The node refuses a call that it would run as anybody else. */
+let shownUser = "";
+
+/** @param {string} text */
+function base64(text) {
+  return btoa(String.fromCharCode(...new TextEncoder().encode(text)));
+}
 
 /** @param {string | undefined} name of an error; those that Kafka lacks are failures of a connection */
 function isUncertain(name = "") {
@@ -75,6 +83,8 @@ export class ApiError extends Error {
   isUncertain = false;
   /** The broker runs a version that lacks the call. */
   isUnsupported = false;
+  /** The broker has found something other than the preview did. */
+  isStale = false;
   /** @type {number | undefined} the broker that was to run the call */
   node;
 
@@ -122,7 +132,11 @@ async function post(path, body, credentials) {
   };
   const response = await fetch(`api/${path}`, {
     method: "POST",
-    headers: { "Content-Type": "application/json", ...(authorization ? { Authorization: authorization } : {}) },
+    headers: {
+      "Content-Type": "application/json",
+      ...(authorization && { Authorization: authorization }),
+      ...(shownUser && { "Ottla-User": base64(shownUser) }),
+    },
     body: json,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(noResponse);
@@ -136,6 +150,7 @@ async function post(path, body, credentials) {
   }
   const error = new ApiError(failure.message.trim(), response.status === 403);
   error.isUnsupported = failure.error === "UNSUPPORTED_VERSION";
+  error.isStale = ["INCONSISTENT_TOPIC_ID", "INVALID_UPDATE_VERSION"].includes(failure.error);
   throw Object.assign(error, { isUncertain: response.status >= 500 && isUncertain(failure.error) });
 }
 
@@ -144,12 +159,12 @@ export async function loadSession() {
   token = localStorage.getItem(TOKEN);
   const session = await post("session", {});
   errorNames = session.errorNames;
+  shownUser = session.user;
   return session;
 }
 
 /** @param {{user: string, password: string} | {token: string}} given */
 export async function logIn(given) {
-  const base64 = (/** @type {string} */ text) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
   // Basic cannot carry a name with a colon.
   const credentials =
     "token" in given ? `Bearer ${given.token}` : `Ottla-Password ${base64(given.user)} ${base64(given.password)}`;
@@ -187,6 +202,15 @@ export async function call(name, params = {}, node = undefined) {
   } finally {
     pendingCalls.delete(pending);
   }
+}
+
+/**
+ * Catches the failure of a check that a broker with an older version lacks.
+ * @param {ApiError} error
+ */
+export function unlessUnsupported(error) {
+  if (!error.isUnsupported) throw error;
+  return undefined;
 }
 
 /**
@@ -228,13 +252,14 @@ export function byTopic(partitions, fields) {
 
 /**
  * @param {Message} topic of a Metadata response
- * @returns {(TopicPartition & {leader: number, replicas: number[], isr: number[]})[]}
+ * @returns {(TopicPartition & {leader: number, epoch: number, replicas: number[], isr: number[]})[]}
  */
 export function partitionsOf({ name, partitions }) {
-  return partitions.map((/** @type {Message} */ { partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
+  return partitions.map((/** @type {Message} */ { partitionIndex, leaderId, leaderEpoch, replicaNodes, isrNodes }) => ({
     topic: name,
     partition: partitionIndex,
     leader: leaderId,
+    epoch: leaderEpoch,
     replicas: replicaNodes,
     isr: isrNodes,
   }));
@@ -305,8 +330,8 @@ export class Cluster {
   }
 
   /**
-   * ListOffsets at each partition's leader, by `keyOf`.
-   * @param {(TopicPartition & {leader: number})[]} partitions
+   * ListOffsets at each partition's leader, by `keyOf`. With `currentLeaderEpoch`, no leader of another epoch responds.
+   * @param {(TopicPartition & {leader: number, currentLeaderEpoch?: number})[]} partitions
    * @param {number} timestamp -1 for the end, -2 for the start
    * @param {boolean} isCommitted
    */
@@ -316,7 +341,7 @@ export class Cluster {
     const byLeader = [...groupBy(partitions, ({ leader }) => leader)].filter(([leader]) => leader >= 0);
     const reads = byLeader.map(async ([leader, led]) => {
       for (const some of chunks(led, 600)) {
-        const topics = byTopic(some, () => ({ timestamp }));
+        const topics = byTopic(some, ({ currentLeaderEpoch }) => ({ timestamp, currentLeaderEpoch }));
         const request = { replicaId: -1, isolationLevel: Number(isCommitted), topics };
         for (const topic of (await this.on(leader, "ListOffsets", request))?.topics ?? []) {
           for (const { partitionIndex, errorCode, offset } of topic.partitions) {

@@ -2,11 +2,22 @@
 // The one flow of every change: a form, a preview, and an outcome.
 //
 // A plan reads through a `Basis`, which checks again before the change that nothing it has read is different; if it
-// is, the user gets a new preview. The change writes through a `Tally`, from which the outcome follows: done, nothing
+// is, the user gets a new preview. The broker that makes the change checks the topics and the pinned reads once more.
+// The change writes through a `Tally`, from which the outcome follows: done, nothing
 // changed, partly done, or unknown.
 // Invariant: the user sees the outcome also if the dialog or the session has gone by then.
 
-import { ApiError, call, checked, chunks, currentToken, errorOf, groupBy, partitionsOf } from "./api.js";
+import {
+  ApiError,
+  call,
+  checked,
+  chunks,
+  currentToken,
+  errorOf,
+  groupBy,
+  partitionsOf,
+  unlessUnsupported,
+} from "./api.js";
 import { h, show } from "./dom.js";
 import { ranges } from "./format.js";
 import { InputError } from "./input.js";
@@ -30,7 +41,9 @@ const UNCHANGED = "Nothing was changed";
 const MAX_LISTED_PARTS = 12;
 
 /** The preview no longer says what the change would do. */
-export class StalePreview extends ApiError {}
+export class StalePreview extends ApiError {
+  isStale = true;
+}
 
 /** What a preview rests on. */
 export class Basis {
@@ -38,6 +51,8 @@ export class Basis {
   #checks = [];
   /** @type {Map<string, string>} by name; the broker that makes the change checks them once more */
   topicIds = new Map();
+  /** @type {{what: string, call: string, params: object, fingerprint: number}[]} for the change's first request */
+  pinned = [];
   /** The change is that of the user who saw the preview. */
   token = currentToken();
   need = requireRights;
@@ -56,6 +71,20 @@ export class Basis {
         throw new StalePreview(`${what} has changed since the preview.`);
     });
     return value;
+  }
+
+  /**
+   * Makes the broker refuse the change if this read has another result when the change arrives. It also refuses the
+   * preview if that broker's console makes no changes.
+   * @param {string} what
+   * @param {string} name of the call
+   * @param {object} params
+   * @param {number} [node] the broker that will make the change
+   */
+  async pin(what, name, params, node = undefined) {
+    const read = { what, call: name, params };
+    const fingerprint = await call("Fingerprint", read, node).catch(unlessUnsupported);
+    if (fingerprint !== undefined) this.pinned.push({ ...read, fingerprint });
   }
 
   /** @param {() => Promise<void>} check runs before the change, and throws a `StalePreview` to refuse it */
@@ -139,14 +168,16 @@ export class Tally {
    * @param {string[]} [options.topics] those of the preview that the request is about; by default all
    */
   async send(name, params, { parts, results = (response) => [response], node, topics }) {
-    const { topicIds, token } = this.#basis;
+    const { topicIds, token, pinned } = this.#basis;
     for (const part of parts) this.parts.add(part);
     if (token !== currentToken()) throw new ApiError("Another tab has logged in or out.");
     const previewed = (topics ?? [...topicIds.keys()]).map((topic) => ({ topic, id: topicIds.get(topic) }));
+    const unchanged = this.done.length + this.unknown.length === 0 ? pinned : [];
+    const conditions = { ...(previewed.length > 0 && { previewed }), ...(unchanged.length > 0 && { unchanged }) };
     let response;
     let outcomes;
     try {
-      response = await call(name, previewed.length > 0 ? { ...params, previewed } : params, node);
+      response = await call(name, { ...params, ...conditions }, node);
       outcomes = results(response);
     } catch (error) {
       if (!(error instanceof ApiError) || error.isUncertain) this.unknown.push(...parts);
@@ -328,7 +359,7 @@ class ChangeDialog {
       if (!isUnchanged) this.#warning = outcome;
       if (openDialogs.has(this)) status.appendChild(outcome).scrollIntoView({ block: "nearest" });
       else post(this.#titled(outcome));
-      if (error instanceof StalePreview) return "preview";
+      if (isUnchanged && error instanceof ApiError && error.isStale) return "preview";
       return isUnchanged ? "retry" : "nothing";
     } finally {
       progress.remove();

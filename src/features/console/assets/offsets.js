@@ -2,7 +2,7 @@
 // The dialogs that reset or delete a group's offsets, and that delete records. They turn a position into one offset for each
 // partition, show those, and then send exactly those: a record that arrives after the preview is neither skipped nor deleted.
 
-import { ApiError, byTopic, Cluster, call, checked, chunks, groupBy, keyOf } from "./api.js";
+import { ApiError, byTopic, Cluster, call, checked, chunks, groupBy, keyOf, unlessUnsupported } from "./api.js";
 import { openChange } from "./change.js";
 import { h, route } from "./dom.js";
 import { capitalized, count, plural, time, timeInSeconds } from "./format.js";
@@ -123,10 +123,13 @@ async function readIdleGroup(basis, id) {
     node = group.coordinator;
     return { id, type: group.type, positions: group.positions, coordinator: () => node };
   };
-  return basis.read("An offset of the group", load, ({ type, positions }) => [
+  const what = "An offset of the group";
+  const group = await basis.read(what, load, ({ type, positions }) => [
     type,
     positions.map((one) => `${keyOf(one)} ${one.committed}`).sort(),
   ]);
+  await basis.pin(what, "OffsetFetch", { groups: [{ groupId: id, topics: null }] }, node);
+  return group;
 }
 
 /**
@@ -283,6 +286,9 @@ export function deleteRecords(topic, onEnd) {
     if (short) throw new InputError(`Partition ${short.partition} ends at offset ${count(short.end)}.`);
     const targets = chosen.filter(({ offset, start }) => offset > start);
     if (targets.length === 0) throw new InputError("There are no such records.");
+    // Each leader has its own default for cleanup.policy, and its own console settings.
+    for (const leader of new Set(targets.map((one) => one.leader)))
+      await call("CheckDeleteRecords", { topic }, leader).catch(unlessUnsupported);
     const [lost, kept] = await Promise.all([
       countRecords(targets.map((one) => [one, one.start, one.offset])),
       countRecords(targets.map((one) => [one, one.offset, one.end])),

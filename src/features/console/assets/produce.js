@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialog that writes one record.
 
-import { ApiError, Cluster, call } from "./api.js";
+import { ApiError, Cluster, call, unlessUnsupported } from "./api.js";
 import { openChange } from "./change.js";
 import { h, route } from "./dom.js";
 import { bytes, sum } from "./format.js";
@@ -91,20 +91,11 @@ export function produceRecord(topic) {
         `The console writes records of up to ${bytes(MAX_RECORD_BYTES)}. Use ottla produce for larger ones.`,
       );
     await basis.need(onTopic("Write", topic));
-    const { partition, replicas, isr } = await choosePartition(await basis.partitions(topic), typed.value, key.base64);
+    const { partition, leader } = await choosePartition(await basis.partitions(topic), typed.value, key.base64);
     const headers = pairs.map((pair) => ({ name: pair.name, value: encode(pair.value, "text", "A header")?.[0] }));
     const record = { topic, partition, key: key.base64, value: value.base64, headers };
-    const rules = await call("CheckProduce", record);
-    if (isr.length < Math.min(rules.minInSync, replicas.length))
-      throw new ApiError(`Partition ${partition} has fewer in-sync replicas than min.insync.replicas.`);
-    // The id of a schema is behind a zero byte, or in a header.
-    const lacksSchema = (/** @type {string | null} */ base64, /** @type {string} */ part) =>
-      base64 !== null && !atob(base64).startsWith("\0") && !pairs.some(({ name }) => name === `__${part}_schema_id`);
-    if (
-      (rules.validatesKey && lacksSchema(key.base64, "key")) ||
-      (rules.validatesValue && lacksSchema(value.base64, "value"))
-    )
-      throw new InputError("The topic accepts only records with a registered schema. Use ottla produce --encode.");
+    const rules =
+      (await call("CheckProduce", record, leader).catch(unlessUnsupported)) ?? (await call("CheckProduce", record));
     const summary = definitions([
       ["Partition", partition],
       ["Key", key.shown],

@@ -70,7 +70,7 @@ function deadLetters(page, group) {
       `${atLeast(count(all), Number(!report.isComplete))} not redriven in `,
       link(report.topic, "topics", report.topic),
       all > report.letters.length && `; the first ${report.letters.length} are shown`,
-      report.isOtherRunning && badge("info", "A redrive is running"),
+      report.otherLockSeconds > 0 && badge("info", "A redrive is running"),
     );
     tools.hidden = false;
     table.options.empty = "There are no such dead letters.";

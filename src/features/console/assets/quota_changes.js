@@ -44,10 +44,11 @@ async function planQuotas(basis, [label, entity], wanted) {
     matchType: Number(entityName === null),
     match: entityName,
   }));
-  const load = async () =>
-    checked(await call("DescribeClientQuotas", { components, strict: true })).entries[0]?.values ?? [];
+  const filter = { components, strict: true };
+  const load = async () => checked(await call("DescribeClientQuotas", filter)).entries[0]?.values ?? [];
   /** @type {{key: string, value: number}[]} */
   const values = await basis.read("The quota", load);
+  await basis.pin("The quota", "DescribeClientQuotas", filter);
   const present = new Map(values.map(({ key, value }) => [key, value]));
   const changes = (wanted ?? values.map(({ key }) => /** @type {const} */ ([key, undefined]))).filter(
     ([key, value]) => value !== present.get(key),

@@ -7,7 +7,7 @@
 import { ApiError, call, chunks, groupBy, partitionsOf as partitionsIn } from "./api.js";
 
 /** @typedef {import("./scan.js").Query} Query */
-/** @typedef {{partition: number, leader: number, offset: number, end: number}} Range */
+/** @typedef {{partition: number, leader: number, offset: number, end: number, currentLeaderEpoch?: number}} Range */
 /**
  * @typedef {object} Reading
  * @property {number} next the first offset that is not read
@@ -52,7 +52,12 @@ export function checkReadable({ topic }) {
  */
 async function advance({ topic, topicId, search, conditions, isCommitted }, readings, options) {
   const [{ leader }] = readings;
-  const partitions = readings.map(({ partition, next, end }) => ({ partition, offset: next, end }));
+  const partitions = readings.map(({ partition, next, end, currentLeaderEpoch }) => ({
+    partition,
+    offset: next,
+    end,
+    currentLeaderEpoch,
+  }));
   const isolation = isCommitted ? "read_committed" : "read_uncommitted";
   const previewed = [{ topic, id: topicId }]; // The leader refuses the call if its topic has another id.
   const params = { topic, previewed, search, conditions, partitions, isolation, ...options };

@@ -366,7 +366,7 @@ function truncationNotice({ truncations }) {
     truncations.size === 1
       ? `Partition ${partition} was truncated to offset ${end}`
       : `Partitions ${ranges([...truncations.keys()])} were truncated`;
-  return notice("warn", title, "The removed records are no longer shown. The tail has continued from the new end.");
+  return notice("warn", title, "The removed records are no longer shown. The tail has continued from there.");
 }
 
 /** @param {Tail} tail */

@@ -13,7 +13,9 @@ import { definitions, field, notice, select } from "./widgets.js";
  * @typedef {object} Report
  * @property {string} topic
  * @property {boolean} isComplete
- * @property {boolean} isOtherRunning
+ * @property {number} otherLockSeconds if another redrive is running, how long its lock would outlast it; otherwise 0
+ * @property {string} checkError the first error that the redrive would get
+ * @property {number} accepted the records that would be sent before it
  * @property {number} aborted
  * @property {number} errorCode
  * @property {string} errorMessage
@@ -48,6 +50,12 @@ export function rightToRedrive(group) {
 function redrivePreview(report) {
   const missing = total(report, "missing");
   return [
+    report.checkError !== "" &&
+      notice(
+        "bad",
+        `Only ${count(report.accepted)} of ${plural(total(report, "records"), "record")} can be sent now`,
+        `The redrive would stop at a refusal by ${report.checkError}. The rest stays for the next one.`,
+      ),
     definitions(
       report.counts.map(({ topic, cause, records }) => [`${CAUSES[cause]}, to ${topic}`, plural(records, "record")]),
       "even",
@@ -115,9 +123,12 @@ export function redrive(group, chosen, onEnd) {
   const plan = async (basis) => {
     const cause = choice.value;
     /** @type {Report} */
-    const planned = await call("DeadLetters", { group, cause });
-    if (planned.isOtherRunning)
-      throw new ApiError("Another redrive of this group is running. If it has died, try again in 15 s.");
+    const planned = await call("CheckRedrive", { group, cause });
+    const { otherLockSeconds, checkError, accepted } = planned;
+    if (otherLockSeconds > 0)
+      throw new ApiError(
+        `Another redrive of this group is running. If it has died, try again in ${otherLockSeconds} s.`,
+      );
     if (planned.isComplete && planned.counts.length === 0) throw new InputError("There are no such dead letters.");
     const topics = [...new Set(planned.counts.filter(({ records }) => records > 0).map(({ topic }) => topic))];
     await basis.need(
@@ -125,9 +136,10 @@ export function redrive(group, chosen, onEnd) {
       onGroup("Read", [group, "redrive", cause].filter(Boolean).join(".")),
       ...topics.map((topic) => onTopic("Write", topic)),
     );
+    if (checkError && accepted === 0) throw new ApiError(`The records would be refused by ${checkError}`);
     await basis.partitions(...new Set([planned.topic, ...topics]));
     return {
-      verb: `Send ${plural(total(planned, "records"), "record")}`,
+      verb: `Send ${checkError ? `${count(accepted)} of ` : ""}${plural(total(planned, "records"), "record")}`,
       preview: redrivePreview(planned),
       apply: (tally) => sendBack(tally, { group, cause }, planned),
       ifUnknown: "The next redrive skips what was sent, and its preview names the records that may repeat.",

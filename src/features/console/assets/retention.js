@@ -131,9 +131,18 @@ async function lossByCompaction(topics) {
  * The retention setting of topics that this setting is, or is the default of.
  * @param {Resource} resource
  * @param {string} setting
+ * @returns {string | undefined}
  */
-export function retentionKey({ resourceType }, setting) {
-  return KEYS.find((one) => setting === (resourceType === TOPIC ? one : `log.${one}`));
+export function retentionKey(resource, setting) {
+  return KEYS[retentionSettings(resource).indexOf(setting)];
+}
+
+/**
+ * The settings of this resource that decide together what is deleted.
+ * @param {Resource} resource
+ */
+export function retentionSettings({ resourceType }) {
+  return KEYS.map((one) => (resourceType === TOPIC ? one : `log.${one}`));
 }
 
 /**

@@ -50,6 +50,8 @@ export class Scan {
   #cursors = [];
   /** @type {Map<number, number | undefined> | undefined} by partition, once the scan has found them */
   ends;
+  /** @type {Map<number, number>} the leader epochs in which it found them */
+  epochs = new Map();
 
   /** @param {Query} query */
   constructor(query) {
@@ -65,7 +67,8 @@ export class Scan {
   async #open(cluster, partitions) {
     const { from, position, isCommitted } = this.query;
     const starts = await cluster.offsets(partitions, from === "time" ? Math.max(position, 0) : -2);
-    const ends = await cluster.offsets(partitions, -1, isCommitted);
+    const fenced = partitions.map((one) => ({ ...one, currentLeaderEpoch: one.epoch }));
+    const ends = await cluster.offsets(fenced, -1, isCommitted);
     const window = Math.max(4, Math.ceil(64 / partitions.length));
     this.errors.clear();
     this.#cursors = partitions.flatMap((where) => {
@@ -75,6 +78,7 @@ export class Scan {
       return [{ ...where, start: from === "offset" ? Math.max(first, position) : first, end, window }];
     });
     if (this.isExhausted()) await checkReadable(this.query);
+    this.epochs = new Map(partitions.map(({ partition, epoch }) => [partition, epoch]));
     this.ends = new Map(partitions.map((where) => [where.partition, ends.get(keyOf(where))]));
   }
 

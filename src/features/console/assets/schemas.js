@@ -102,15 +102,19 @@ function openRegister(subject, { version, text }) {
   editor.value = text;
   openChange("New version", field("New schema", editor), async (basis) => {
     const change = { subject, old: String(version), draft: editor.value };
-    const { versions } = await basis.read("The subject", () => call("Subject", { subject, version: change.old }));
+    const shown = { subject, version: change.old };
+    const { versions } = await basis.read("The subject", () => call("Subject", shown));
+    await basis.pin("The subject", "Subject", shown);
     const found = await call("SchemaDifference", change);
-    const { mode, version: known } = await call("CheckRegisterSchema", change);
-    if (mode !== "READWRITE") throw new InputError(`The subject is in the mode ${mode}, so it takes no new version.`);
+    const { version: known } = await call("CheckRegisterSchema", change).catch((error) => {
+      throw found.isAccepted
+        ? error
+        : new InputError(`The subject would reject this schema. ${found.reasons.join(" ")}`);
+    });
     if (known > 0) {
       const latest = known < versions.at(-1) ? `, and version ${versions.at(-1)} would stay the latest` : "";
       throw new InputError(`This schema is version ${known} already. The registry would add no version${latest}.`);
     }
-    if (!found.isAccepted) throw new InputError(`The subject would reject this schema. ${found.reasons.join(" ")}`);
     return {
       verb: "Register",
       preview: section(`Changes from version ${version}`, differenceView(found)),

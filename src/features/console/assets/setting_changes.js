@@ -6,7 +6,7 @@ import { openChange, StalePreview } from "./change.js";
 import { h } from "./dom.js";
 import { settingMeaning, settingUnit } from "./format.js";
 import { InputError, parseSetting } from "./input.js";
-import { loss, retentionKey, retentionOutlook } from "./retention.js";
+import { loss, retentionKey, retentionOutlook, retentionSettings } from "./retention.js";
 import { onGroup, onTopic } from "./rights.js";
 import { checkbox, definitions, field, notice, select } from "./widgets.js";
 
@@ -213,6 +213,10 @@ async function planSetting(basis, edit) {
   const { resource, name, node, scope, value } = edit;
   if (resource.resourceType === TOPIC) await basis.partitions(resource.resourceName);
   const setting = await basis.read("The setting", () => describe(edit));
+  const isRetention = retentionKey(resource, name) !== undefined;
+  const resources = [{ ...resource, configurationKeys: isRetention ? retentionSettings(resource) : [name] }];
+  const what = isRetention ? "A retention setting" : "The setting";
+  await basis.pin(what, "DescribeConfigs", { resources, includeSynonyms: true }, node);
   const levels = levelsAt(setting, scope);
   const hasOverride = levels[0]?.source === scope.source;
   if (value === null && !hasOverride) {

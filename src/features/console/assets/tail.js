@@ -6,10 +6,11 @@
 
 import { call, groupBy, keyOf } from "./api.js";
 import { sum } from "./format.js";
+import { LeaderEpochs } from "./leader_epochs.js";
 import { checkReadable, NO_LEADER, partitionsOf, readRanges } from "./ranges.js";
 
 /** @typedef {import("./scan.js").KafkaRecord} KafkaRecord */
-/** @typedef {{partition: number, leader: number, from: number, end: number}} Arrival the offsets [from, end) are new */
+/** @typedef {{partition: number, leader: number, currentLeaderEpoch: number, from: number, end: number}} Arrival the offsets [from, end) are new */
 
 const KEPT = 100;
 /** Of all partitions in one step. It is above KEPT, because markers take offsets too. */
@@ -44,20 +45,22 @@ export class Tail {
   isStopped = false;
   /** @type {Map<number, string>} by partition */
   errors = new Map();
-  /** @type {Map<number, number>} the offset to which a partition's end last went back */
+  /** @type {Map<number, number>} the offset to which a partition was last truncated */
   truncations = new Map();
   /** @type {Map<number, number | undefined>} by partition; undefined if it has been offline from the start */
   #positions;
+  #epochs;
 
   /**
    * @param {import("./scan.js").Scan} scan the tail begins where that ends, or at offset 0 if that has not begun
    * @param {KafkaRecord[]} records those that are already in view
    */
-  constructor({ query, isSearch, ends }, records) {
+  constructor({ query, isSearch, ends, epochs }, records) {
     this.query = query;
     this.isSearch = isSearch;
     this.records = records;
     this.#positions = new Map(ends);
+    this.#epochs = new LeaderEpochs(epochs);
   }
 
   /**
@@ -98,12 +101,15 @@ export class Tail {
    * @returns {Promise<(Arrival & {start: number})[]>} `start` is the first offset that can still be read
    */
   async #findArrivals(cluster, partitions, errors) {
-    const ends = await cluster.offsets(partitions, -1, this.query.isCommitted);
+    const current = await this.#epochs.follow(partitions, (partition, end) => {
+      if (end < (this.#positions.get(partition) ?? 0)) this.#goBack(partition, end);
+    });
+    const ends = await cluster.offsets(current, -1, this.query.isCommitted);
     // The last read may have failed because its records were deleted.
     const failed = partitions.filter(({ partition }) => this.errors.has(partition));
     const starts = await cluster.offsets(failed, -2);
     return partitions.flatMap((where) => {
-      const { partition, leader } = where;
+      const { partition, leader, epoch: currentLeaderEpoch } = where;
       const end = ends.get(keyOf(where));
       if (end === undefined) {
         errors.set(partition, NO_LEADER);
@@ -111,14 +117,24 @@ export class Tail {
       }
       const from = this.#positions.has(partition) ? this.#positions.get(partition) : 0;
       if (from !== undefined && from <= end)
-        return from < end ? { partition, leader, from, end, start: starts.get(keyOf(where)) ?? 0 } : [];
-      // Its earlier end is unknown, or its log was truncated.
-      this.#positions.set(partition, end);
-      this.isExact = false;
-      if (from !== undefined) this.truncations.set(partition, end);
-      this.records = this.records.filter((record) => record.partition !== partition || record.offset < end);
+        return from < end
+          ? { partition, leader, currentLeaderEpoch, from, end, start: starts.get(keyOf(where)) ?? 0 }
+          : [];
+      this.#goBack(partition, end);
       return [];
     });
+  }
+
+  /**
+   * The partition's log was truncated, or its earlier end is unknown. Either way, records may have come unseen.
+   * @param {number} partition
+   * @param {number} end
+   */
+  #goBack(partition, end) {
+    if (this.#positions.get(partition) !== undefined) this.truncations.set(partition, end);
+    this.#positions.set(partition, end);
+    this.isExact = false;
+    this.records = this.records.filter((record) => record.partition !== partition || record.offset < end);
   }
 
   /**
@@ -136,12 +152,7 @@ export class Tail {
     const upTo = (/** @type {number} */ max) => (/** @type {number} */ requests) => requests < max && !this.isStopped;
     const readings = await readRanges(this.query, ranges, upTo(MAX_READS));
     // Counting reads the batches, so it ends for good on a topic that is too fast for it.
-    const gaps = ranges.map(({ partition, leader, from, offset }) => ({
-      partition,
-      leader,
-      offset: from,
-      end: offset,
-    }));
+    const gaps = ranges.map((one) => ({ ...one, offset: one.from, end: one.offset }));
     const counts = await readRanges(this.query, gaps, upTo(this.isExact ? MAX_COUNTING_READS : 0), { onlyCount: true });
     return readings.map((reading, at) => {
       const { scanned, next, end, failure } = counts[at];

@@ -16,6 +16,7 @@ import { badge, button, definitions, field, notice, rowButton } from "./widgets.
 const MECHANISMS = ["Unknown", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const NEW_CREDENTIALS = [1, 2].map((mechanism) => ({ mechanism, iterations: 4096 }));
 const RESOURCE_NOT_FOUND = 91;
+const MAX_TEXT_BYTES = 32_000;
 
 /** @returns {Promise<Message[]>} */
 async function loadUsers() {
@@ -37,8 +38,10 @@ function ownUserWarning({ session }, name) {
  */
 async function readCredentials(basis, name) {
   await basis.need(ALTER_CLUSTER);
+  const filter = { users: [{ name }] };
+  await basis.pin("The user", "DescribeUserScramCredentials", filter);
   return basis.read("The user", async () => {
-    const [found] = checked(await call("DescribeUserScramCredentials", { users: [{ name }] })).results;
+    const [found] = checked(await call("DescribeUserScramCredentials", filter)).results;
     return found.errorCode === RESOURCE_NOT_FOUND ? [] : checked(found).credentialInfos;
   });
 }
@@ -79,6 +82,8 @@ function editUser(page, user, onEnd) {
   const plan = async (basis) => {
     const [name, password] = [user ?? nameInput.value, passwordInput.value];
     if (repeated.value !== password) throw new InputError("The passwords differ.");
+    if ([name, password].some((text) => new TextEncoder().encode(text).length > MAX_TEXT_BYTES))
+      throw new InputError(`A name or a password has at most ${plural(MAX_TEXT_BYTES, "byte")}.`);
     if (!user && /^User:|^\s|\s$/.test(name))
       throw new InputError("Write the name without User: and without spaces around it.");
     const present = await readCredentials(basis, name);
