@@ -26,11 +26,16 @@ struct Dialer::Race {
     Race(Runtime& runtime, Endpoint to, Instant until, TlsProfilePtr profile)
         : endpoint(std::move(to)), deadline(until), tls(std::move(profile)), changed(runtime) {}
 
+    /// An attempt at an address that the name has lost is not worth waiting for: the new one may accept the next connect.
+    [[nodiscard]] bool awaits_any_of(const Addresses& current) const {
+        return std::ranges::find_first_of(running, current) != running.end();
+    }
+
     const Endpoint endpoint;
     const Instant deadline;
     const TlsProfilePtr tls;
     Addresses tried;
-    size_t running = 0;
+    Addresses running;
     std::unique_ptr<Stream> winner;
     /// The first failure that was not a refusal, else the last refusal.
     std::optional<Error> error;
@@ -140,15 +145,16 @@ Task<> Dialer::run(std::shared_ptr<Race> race) {
     while (!race->winner && !is_shut_down_ && runtime_.now() < race->deadline) {
         const Instant now = runtime_.now();
         const bool is_due = now >= next_attempt;
-        if (is_due && race->running > 0) refresh(name, true);
+        if (is_due && !race->running.empty()) refresh(name, true);
         Addresses untried = cache_.get(name, now).addresses;
+        const bool awaits_any = race->awaits_any_of(untried);
         std::erase_if(untried, [&](const std::string& one) { return has(race->tried, one); });
-        if (untried.empty() && race->running == 0) break;
-        if (!untried.empty() && (is_due || race->running == 0)) {
+        if (untried.empty() && !awaits_any) break;
+        if (!untried.empty() && (is_due || !awaits_any)) {
             const Duration share = (race->deadline - now) / std::ssize(untried);
             next_attempt = now + std::min(kAttemptDelay, share);
             race->tried.push_back(untried.front());
-            ++race->running;
+            race->running.push_back(untried.front());
             runtime_.spawn(attempt(race, untried.front()));
             continue;
         }
@@ -175,7 +181,7 @@ Task<> Dialer::attempt(std::shared_ptr<Race> race, std::string address) {
         cache_.connected(name, address, runtime_.now());
         race->winner = *std::move(stream);
     }
-    --race->running;
+    std::erase(race->running, address);
     race->changed.notify_all();
 }
 
@@ -198,10 +204,11 @@ Dialer::Connected Dialer::confirm(const std::string& name,
 Error Dialer::failure_of(const Race& race) {
     if (is_shut_down_) return {ErrorCode::cancelled, "the process is stopping"};
     const bool is_refused = race.error && race.error->code == ErrorCode::connection_refused;
-    if (!race.error || (is_refused && race.running > 0)) {
+    const NameCache::Entry& entry = cache_.get(race.endpoint.host, runtime_.now());
+    if (!race.error || (is_refused && race.awaits_any_of(entry.addresses))) {
         return {ErrorCode::request_timed_out, "the operation timed out"};
     }
-    if (is_refused && cache_.get(race.endpoint.host, runtime_.now()).has_expired(runtime_.now())) {
+    if (is_refused && entry.has_expired(runtime_.now())) {
         return {ErrorCode::connection_reset,
                 fmt::format("the DNS lookup is slow or failing, and the last known address failed: "
                             "{}",

@@ -108,6 +108,15 @@ TEST_F(DialerTest, APeerThatMovesIsFoundWhileItsOldAddressIsSilent) {
     EXPECT_LT(took_, 3s);
 }
 
+TEST_F(DialerTest, ASilentOldAddressIsNotAwaitedIfThePeerDoesNotListenAtItsNewOneYet) {
+    network().set_name("peer", {"dark"});
+    bench_.world.schedule_in(2s, sim::EventKind::fault,
+                             [this] { network().set_name("peer", {"closed"}); });
+    EXPECT_EQ(connect("peer", 30s), "failed");
+    EXPECT_EQ(error_, ErrorCode::connection_refused);
+    EXPECT_LT(took_, 3s);
+}
+
 TEST_F(DialerTest, APeerThatMovesIsFoundSoonAfterARefusal) {
     network().set_name("peer", {"closed"});
     ASSERT_EQ(connect(), "failed");
