@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "health/new_address.h"
+
 namespace ottla::health {
 
 namespace {
@@ -140,6 +142,10 @@ std::vector<Condition> NodeState::conditions() const {
     if (phase == Phase::stopping) {
         found.push_back(make_condition("process", Verdict::weak, "it is stopping",
                                        "stop no other node until this one is ready again"));
+    }
+    if (std::ranges::count(address_problems, kNewAddressProblem) > 0) {
+        found.push_back(make_condition("process", Verdict::good, std::string(kNewAddressProblem),
+                                       "stop no other node until this one is ready"));
     }
     add_quorum_conditions(*this, found);
     std::ranges::transform(failed_coordinators, std::back_inserter(found), judge_coordinator);

@@ -16,10 +16,6 @@ namespace ottla::metadata {
 /// Followed by the IP address of the process. The next process of this broker compares it with its own.
 inline constexpr std::string_view kAddressFeaturePrefix = "ottla.address:";
 inline constexpr std::string_view kNewAddressFeature = "ottla.new.address";
-/// What such a broker reports to health checks.
-inline constexpr std::string_view kNewAddressProblem =
-    "the broker has a new IP address, and waits until DNS caches have dropped the old one "
-    "(ottla.address.change.delay.ms)";
 
 inline bool has_new_address(const MetadataImage& image, BrokerId broker) {
     const Broker* const registered = image.broker(broker);

@@ -17,7 +17,7 @@
 #include "features/observability/topic_metrics.h"
 #include "health/backup.h"
 #include "health/clocks.h"
-#include "metadata/new_addresses.h"
+#include "health/new_address.h"
 #include "ottla/workers.h"
 #include "remote/backup/coverage.h"
 #include "remote/backup/saved_metadata.h"
@@ -238,7 +238,7 @@ Task<http::Response> Admin::ready(http::Request request) {
         co_return http::make_response(400, "`for` must be restart, service or container\n");
     const health::NodeState node = co_await health_.readiness();
     std::vector<std::string> reasons = node.why_not_ready();
-    if (purpose == "container") std::erase(reasons, metadata::kNewAddressProblem);
+    if (purpose == "container") std::erase(reasons, health::kNewAddressProblem);
     if (purpose == "service") {
         const bool takes_clients = co_await health_.takes_new_clients(node);
         if (takes_clients) reasons.clear();

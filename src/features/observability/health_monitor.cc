@@ -13,6 +13,7 @@
 #include "config/node_facts.h"
 #include "features/observability/protections.h"
 #include "health/mirrors.h"
+#include "health/new_address.h"
 #include "metadata/new_addresses.h"
 #include "metadata/slow_disks.h"
 #include "ottla/metrics.h"
@@ -116,6 +117,8 @@ Task<health::NodeState> HealthMonitor::readiness() {
     node.is_broker = services_.node.is_broker;
     const metadata::Broker* const self = services_.metadata.image().broker(services_.node.id);
     node.is_fenced = self == nullptr || self->fenced || shards_.is_withdrawn();
+    if (metadata::has_new_address(services_.metadata.image(), services_.node.id))
+        node.address_problems.emplace_back(health::kNewAddressProblem);
     ClusterView counts = co_await count_partitions({});
     node.replicas = counts.replicas;
     node.out_of_sync = std::move(counts.behind);
@@ -232,6 +235,7 @@ Task<health::ClusterState> HealthMonitor::local_view(health::NodeState node) {
     if (node.phase != health::Phase::starting)
         view.ottla_active_controller = node.active_controller.value();
     view.ottla_problems = node.address_problems;
+    std::erase(view.ottla_problems, health::kNewAddressProblem);
     view.ottla_conditions = node.conditions();
     std::vector<health::Condition> of_mirrors = co_await mirror_conditions();
     std::ranges::move(of_mirrors, std::back_inserter(view.ottla_conditions));

@@ -10,7 +10,6 @@
 #include "base/backoff.h"
 #include "base/interval.h"
 #include "base/settings/requests.h"
-#include "metadata/new_addresses.h"
 #include "metadata/undelete.h"
 
 namespace ottla::node {
@@ -26,10 +25,6 @@ constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
 broker::NodeReport ControllerRequests::report() const {
     broker::NodeReport report = node_.quorum.report();
     report.problems = node_.registration.addresses().problems();
-    // Until then the metadata log may not be open.
-    const bool is_registered = node_.registration.membership().epoch().value() >= 0;
-    if (is_registered && metadata::has_new_address(*node_.quorum.image(), node_.config.id))
-        report.problems.emplace_back(metadata::kNewAddressProblem);
     return report;
 }
 

@@ -64,7 +64,8 @@ class ThreeNodes(unittest.TestCase):
                 run("docker", "start", name)
                 self.assertNotEqual(self.address(name), old)
                 wait_healthy(*self.containers)
-                self.inside("cluster", "health", node=node)
+                health = self.inside("cluster", "health", node=node)
+                self.assertIn(f"node {node + 1}: the broker has a new IP address", health.stdout + health.stderr)
         read = self.inside("consume", "moved", "--from-beginning", "--max-messages", "300").stdout.splitlines()
         self.assertEqual(sorted(read), sorted(lines))
 

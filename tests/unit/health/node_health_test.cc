@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "health/new_address.h"
+
 namespace ottla::health {
 namespace {
 
@@ -39,6 +41,14 @@ TEST(Health, AControllerAloneHasNoReplicasAndIsNeverUnfenced) {
     EXPECT_EQ(health.why_not_ready(), Reasons{});
     health.active_controller = kNoBroker;
     EXPECT_EQ(health.why_not_ready(), Reasons{"there is no active controller"});
+}
+
+TEST(Health, ANewAddressDelaysReadinessButIsOnlyAWarning) {
+    NodeState health{.phase = Phase::serving, .active_controller = BrokerId{1}, .is_fenced = false};
+    health.address_problems.emplace_back(kNewAddressProblem);
+    EXPECT_EQ(health.why_not_ready(), health.address_problems);
+    ASSERT_EQ(health.conditions().size(), 1U);
+    EXPECT_EQ(severity_of(health.conditions().front()), Verdict::good);
 }
 
 TEST(Health, ADiskIsJudgedByItsOwnReserve) {
