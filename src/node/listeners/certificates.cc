@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "base/base64.h"
-#include "base/printable.h"
 #include "base/settings/network.h"
 #include "client/mirrors.h"
 #include "config/tls_settings.h"
@@ -127,18 +126,6 @@ Task<> Certificates::start(Settings settings) {
     if (watched_.empty()) co_return;
     is_watching_ = true;
     co_await reload_all();
-    for (const WatchedPtr& one : watched_) {
-        const security::NodeLogin& login = one->use.login;
-        const auto& own = one->state->summary.own;
-        if (!one->use.warns_of_login || !login.super_users || !own ||
-            login.is_super_user(own->subject))
-            continue;
-        services_.log.write(
-            LogLevel::warning,
-            fmt::format("{}: this node logs in with the certificate of {}, which is not in "
-                        "super.users; other nodes deny it unless an ACL allows it ClusterAction",
-                        one->use.owner(), in_quotes(own->subject)));
-    }
     background_.spawn(watch());
 }
 

@@ -7,11 +7,14 @@
 #include <algorithm>
 
 #include "base/loopback.h"
+#include "base/printable.h"
 #include "base/protocol_map.h"
 #include "base/settings/access.h"
 #include "base/settings/network.h"
 #include "base/settings/quorum.h"
 #include "base/tls_profile.h"
+#include "node/listeners/store_state.h"
+#include "node/listeners/tls_use.h"
 #include "ottla/transport.h"
 #include "security/authorizer.h"
 
@@ -63,6 +66,7 @@ public:
         warn_of_voter_port();
         TRY_STATUS(warn_of_unusual_listeners());
         warn_of_open_listeners();
+        warn_of_node_certificates();
         return std::move(warnings_);
     }
 
@@ -212,6 +216,29 @@ private:
             warn("controller", peers_.controller);
         }
         if (listener_named(node_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
+    }
+
+    /// The Helm chart refuses an upgrade for which `ottla config check` says "other nodes deny it".
+    void warn_of_node_certificates() {
+        for (const TlsUse& use : listener_uses(node_, has_peers_)) {
+            if (!use.warns_of_login) continue;
+            const StoreStatePtr state = first_state(use);
+            const auto& own = state->summary.own;
+            if (!own) continue;
+            const std::string login =
+                fmt::format("{}: this node logs in with the certificate of {}", use.owner(),
+                            in_quotes(own->subject));
+            if (!state->login_problem.empty()) {
+                warnings_.push_back(
+                    fmt::format("{}; other nodes deny it if they have the same trust store: {}",
+                                login, state->login_problem));
+            }
+            if (use.login.super_users && !use.login.is_super_user(own->subject)) {
+                warnings_.push_back(login +
+                                    ", which is not in super.users; other nodes deny it unless an "
+                                    "ACL allows it ClusterAction");
+            }
+        }
     }
 
     const broker::NodeFacts& node_;
