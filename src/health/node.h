@@ -3,7 +3,7 @@
 // stop once this one is ready.
 //
 // Invariant: a node that has started and is not ready makes a check of health/cluster.h fail, unless
-// new replicas already stand in for those that it lacks. pure
+// new replicas already stand in for those that it lacks, or it only has a new address. pure
 #pragma once
 
 #include <cstdint>
