@@ -22,10 +22,22 @@ class Mistakes(Release):
     def test_a_wrong_setting_image_or_secret_reaches_no_pod(self):
         self.deploy("--wait")
         self.assertRegex(self.refusal(config={"num.partitions": "many"}), "settings are invalid.*num.partitions")
-        self.refusal("--timeout=15s", image=MISSING_IMAGE)
-        self.refusal("--timeout=15s", auth={"usersSecretName": "missing"})
+        for values in ({"image": MISSING_IMAGE}, {"auth": {"usersSecretName": "missing"}}):
+            self.assertIn("deadline exceeded", self.refusal("--timeout=15s", **values))
         self.assertIn("clusterId cannot change", self.refusal(clusterId="4L6g3nShT-eMCtK--X86sw"))
+        self.assertIn("storageClass cannot change", self.refusal(persistence={"storageClass": "other"}))
         self.deploy(config={"num.partitions": 2})
+        self.wait_updated()
+
+    def test_a_certificate_that_the_other_pods_would_deny_reaches_no_pod(self):
+        self.issue_certificate(1)
+        self.put_secret("users", admin="secret")
+        self.deploy("--wait", tls={"secretName": "tls"}, auth={"usersSecretName": "users"})
+        mistyped = SECURE | {"tls": SECURE["tls"] | {"nodePrincipal": "CN=ottla"}}
+        self.assertRegex(self.refusal(**mistyped), "refused: .*CN=ottla-node.*not in super.users")
+        self.issue_certificate(2, secret="other", domain="other.test")
+        self.assertRegex(self.refusal(tls={"secretName": "other"}), f"refused: .*ottla-0.{self.domain}")
+        self.deploy(**SECURE)
         self.wait_updated()
 
     def test_a_pod_keeps_its_settings_while_an_update_has_halted(self):
@@ -41,6 +53,18 @@ class Mistakes(Release):
         self.helm("rollback", "ottla", "1", "--wait")
         self.wait_ready()
         self.assert_complete()
+
+    def test_an_update_that_halts_in_the_middle_is_repaired_without_a_second_pod_down(self):
+        self.deploy("--wait")
+        machine = self.pods()["ottla-1"]["spec"]["nodeName"]
+        term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [machine]}]}
+        required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
+        self.deploy(affinity={"nodeAffinity": required})
+        self.wait(lambda: "Unschedulable" in str(self.pods().get("ottla-1")))
+        self.assertIn("while ottla-1 is not ready", self.refusal(affinity={}, config={"num.partitions": 2}))
+        self.deploy(affinity={}, config={"num.partitions": 2}, restartWhileDegraded=True)
+        self.kubectl("delete", "pod", "ottla-1", "--wait=false")
+        self.wait_updated()
 
     def test_forgotten_values_turn_nothing_off(self):
         self.issue_certificate(1)

@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 
-import old_release
 from cluster import TIMEOUT_SECONDS
 from harness import run
 from images import ROOT
@@ -98,12 +97,6 @@ class Restarts(Manual):
 
 
 class FromTheLastRelease(Manual):
-    def old_chart(self):
-        git = ["git", "-c", "safe.directory=*", "-C", str(ROOT)]
-        archive = run(*git, "archive", old_release.COMMITS[OLD_VERSION], "packaging/helm")
-        run("tar", "-x", "-C", str(self.folder), stdin=archive.stdout)
-        return str(self.folder / "packaging/helm/ottla")
-
     def names(self):
         return set(
             self.kubectl("get", "statefulsets,services,configmaps,pvc,pdb,secrets,sa", "-o", "name").stdout.split()
@@ -141,6 +134,28 @@ class FromTheLastRelease(Manual):
         self.wait_updated()
         self.assert_no_stall(clients, f"rolling update of {OLD_VERSION}")
         clients.finish()
+
+
+class BackToTheLastRelease(Release):
+    def test_pods_wait_for_dns_once_in_each_upgrade_also_after_a_rollback(self):
+        def upgrade():
+            self.helm("upgrade", "ottla", CHART, "--reset-then-reuse-values", "--set", "clientDnsCacheSeconds=0")
+            self.wait_updated()
+            self.assertIn("waiting 31 s", self.log("ottla-1"))
+
+        del self.values["clientDnsCacheSeconds"]
+        self.deploy("--wait", chart=self.old_chart(), replicas=2, dnsCacheSeconds=1)
+        self.write()
+        upgrade()
+        self.delete_pods("ottla-1")
+        self.wait_logged("ottla-1", "is ready")
+        self.assertNotIn("waiting 31 s", self.log("ottla-1"))
+        self.wait_updated()
+        self.helm("rollback", "ottla", "1")
+        self.wait_updated()
+        self.assertIn(OLD_VERSION, self.output_in("ottla-0", "ottla version"))
+        upgrade()
+        self.assert_complete()
 
 
 class Machines(Manual):

@@ -91,6 +91,12 @@ class Release(unittest.TestCase):
             self.values |= values
         return done
 
+    def old_chart(self):
+        git = ["git", "-c", "safe.directory=*", "-C", str(images.ROOT)]
+        archive = run(*git, "archive", old_release.COMMITS[OLD_VERSION], "packaging/helm")
+        run("tar", "-x", "-C", str(self.folder), stdin=archive.stdout)
+        return str(self.folder / "packaging/helm/ottla")
+
     def refusal(self, *words, **values):
         """What an upgrade that fails says, or its check. It must have changed no pod."""
         before = self.get("statefulsets/ottla", "apis/apps/v1")["spec"]
@@ -240,13 +246,13 @@ class Release(unittest.TestCase):
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": files}
         self.kubectl("apply", "-f", "-", stdin=json.dumps(secret).encode())
 
-    def issue_certificate(self, serial):
+    def issue_certificate(self, serial, secret="tls", domain=None):
         new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes".split()
         ca, ca_key, crt, key = (str(self.folder / name) for name in ("ca.crt", "ca.key", "tls.crt", "tls.key"))
         if serial == 1:
             run(*new, "-subj", "/CN=ca", "-keyout", ca_key, "-out", ca)
-        names = f"subjectAltName=DNS:*.{self.domain},DNS:ottla.{self.namespace}.svc.cluster.local"
+        names = f"subjectAltName=DNS:*.{domain or self.domain},DNS:ottla.{self.namespace}.svc.cluster.local"
         signed = ["-CA", ca, "-CAkey", ca_key, "-set_serial", str(serial), "-days", "90"]
         extensions = ["-addext", "basicConstraints=CA:FALSE", "-addext", names]
         run(*new, "-subj", "/CN=ottla-node", *signed, *extensions, "-keyout", key, "-out", crt)
-        self.put_secret("tls", **{name: (self.folder / name).read_text() for name in ("ca.crt", "tls.crt", "tls.key")})
+        self.put_secret(secret, **{name: (self.folder / name).read_text() for name in ("ca.crt", "tls.crt", "tls.key")})

@@ -47,6 +47,17 @@ class Security(Release):
         self.wait_ready()
         self.assert_complete()
 
+    def test_tls_is_turned_on_by_deleting_all_pods(self):
+        self.deploy("--wait")
+        self.write()
+        self.issue_certificate(1)
+        self.deploy(tls=SECURE["tls"])
+        self.wait(lambda: "/etc/ottla/tls" in str(self.pods().get("ottla-2")))
+        self.delete_pods(*PODS)
+        self.wait(self.is_updated)
+        self.assertEqual(self.serial(), 1)
+        self.assert_complete()
+
     def registry(self, pod, scheme, *options):
         """Registers a schema from inside a pod. Returns its id, or the error code."""
         url = f"{scheme}://{pod}.{self.domain}:8081/subjects/s/versions"

@@ -65,10 +65,14 @@ check_removed_brokers() {
 }
 
 change() {
-    local gap
+    local gap denied
     bash -c "$START_SCRIPT" start.sh check 2>/tmp/check.log >/dev/null ||
         refuse "the new settings are invalid: $(tail -n 1 /tmp/check.log)"
     grep warning: /tmp/check.log
+    # The first pod with such a certificate becomes ready, because the others do not need to connect to it yet.
+    if ((REPLICAS > 1)) && denied=$(grep -m 1 'other nodes deny it' /tmp/check.log); then
+        refuse "tls.secretName or tls.nodePrincipal is wrong: ${denied#*warning: }"
+    fi
     check_removed_brokers
     [[ $WAITS_FOR_PODS == true ]] || return 0
     # In a rolling update all pods are ready for a moment between two restarts, so one look is not enough after a wait.

@@ -89,18 +89,17 @@ follow_secrets() {
 }
 
 # Versions before 0.6 lead as soon as they are in sync, while DNS still has the pod's old address. They do not record that
-# address either, so a newer version cannot tell that it has changed. In both cases the whole node waits.
+# address either, so a newer version cannot tell that it has changed. In both cases the whole node waits. An old chart leaves
+# the file in place after a rollback, so each upgrade from such a chart has a number.
 wait_for_dns() {
-    local recorded=/var/lib/kafka/data/chart.records.address
-    if [[ $(ottla version) == 'ottla 0.'[0-5].* ]]; then
-        rm -f $recorded
-    elif [[ -e $recorded || ! -d /var/lib/kafka/data/logs ]]; then
-        touch $recorded
-        return
+    local recorded=/var/lib/kafka/data/chart.records.address is_old=false
+    [[ $(ottla version) != 'ottla 0.'[0-5].* ]] || { is_old=true; rm -f $recorded; }
+    [[ ! -v UPGRADE_FROM_OLD_CHART ]] || grep -qsx "$UPGRADE_FROM_OLD_CHART" $recorded || rm -f $recorded
+    if ((${START_DELAY_SECONDS:-0} > 0)) && [[ $is_old == true || (! -e $recorded && -d /var/lib/kafka/data/logs) ]]; then
+        echo "waiting $START_DELAY_SECONDS s until clients and the other pods have this pod's new address" >&2
+        sleep "$START_DELAY_SECONDS" & wait $!
     fi
-    echo "waiting ${DNS_CACHE_SECONDS:-0} s until the cluster's DNS has this pod's address" >&2
-    sleep "${DNS_CACHE_SECONDS:-0}" & wait $!
-    [[ $(ottla version) == 'ottla 0.'[0-5].* ]] || touch $recorded
+    $is_old || echo "${UPGRADE_FROM_OLD_CHART-}" >$recorded
 }
 
 [[ ! -d /etc/ottla/tls ]] || update_keystore

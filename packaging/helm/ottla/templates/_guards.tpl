@@ -64,6 +64,11 @@
   {{- if ne $id (include "ottla.clusterId" $) -}}
     {{- fail (printf "clusterId cannot change: this cluster has %s. Is --reuse-values missing?" $id) -}}
   {{- end -}}
+  {{- $class := dig "spec" "storageClassName" "" (first .spec.volumeClaimTemplates) -}}
+  {{- if ne $class ($.Values.persistence.storageClass | default "") -}}
+    {{- fail (printf "persistence.storageClass cannot change from %q. Is --reuse-values missing? %s" $class
+                     "If the pods never got a volume, uninstall the release, delete its claims, and install it again") -}}
+  {{- end -}}
 
   {{- $properties := dig "data" "server.properties" "" (lookup "v1" "ConfigMap" $.Release.Namespace $name) -}}
   {{- range (first .spec.template.spec.containers).env -}}

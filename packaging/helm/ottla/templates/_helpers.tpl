@@ -202,6 +202,15 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{ hasKey .Values "clientDnsCacheSeconds" | ternary .Values.clientDnsCacheSeconds 30 | add (include "ottla.dnsCacheSeconds" .) }}
 {{- end }}
 
+{{/*
+For wait_for_dns in start.sh. When DNS has dropped an address, a node of 0.5 may go on with a connection attempt to it for 30 s.
+If the next pod stopped meanwhile, that node could not reach the new controller, and would be fenced.
+*/}}
+{{- define "ottla.startDelaySeconds" -}}
+{{- $dns := include "ottla.dnsCacheSeconds" . | int -}}
+{{- and (gt $dns 0) (gt (int .Values.replicas) 1) | ternary (max (add $dns 30) (include "ottla.addressSeconds" .)) 0 -}}
+{{- end }}
+
 {{/* HOST:PORT for each pod, with spaces between them. An empty host stands for the pod's machine. */}}
 {{- define "ottla.externalAddresses" -}}
 {{- $external := .Values.external -}}

@@ -87,7 +87,7 @@ spec:
         - {name: CLUSTER_ID, value: {{ include "ottla.clusterId" . | quote }}}
         - {name: CONTROLLERS, value: {{ include "ottla.controllers" . | quote }}}
         - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: {{ include "ottla.voters" . | quote }}}
-        - {name: DNS_CACHE_SECONDS, value: {{ include "ottla.dnsCacheSeconds" . | quote }}}
+        - {name: START_DELAY_SECONDS, value: {{ include "ottla.startDelaySeconds" . | quote }}}
         - {name: MAX_WAIT_SECONDS, value: {{ $maxWait | quote }}}
         # A pod keeps the settings of its own revision, also if it restarts in the middle of an update.
         - {name: SERVER_PROPERTIES, value: {{ include "ottla.properties" . | trim | include "ottla.literal" }}}

@@ -39,7 +39,8 @@ spec:
   restartPolicy: Never
   # A missing image or Secret keeps the pod from starting. This ends it before Helm's default timeout.
   activeDeadlineSeconds: 270
-  terminationGracePeriodSeconds: 1
+  # Without --wait, Helm does not wait for the deletion of the last run's pod, which may still be pending.
+  terminationGracePeriodSeconds: 0
   containers:
     - name: check
       image: {{ $broker.image | quote }}

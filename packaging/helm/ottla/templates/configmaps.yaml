@@ -36,6 +36,9 @@ data:
   {{- else }}
   KAFKA_OTTLA_ALLOW_NEW_CLUSTER: {{ include "ottla.isNew" . | default "false" | quote }}
   {{- end }}
+  {{- if include "ottla.hasOldPods" . }}
+  UPGRADE_FROM_OLD_CHART: {{ .Release.Revision | quote }}
+  {{- end }}
   {{- if .Values.external.enabled }}
   EXTERNAL_ADDRESSES: {{ include "ottla.externalAddresses" . | quote }}
   {{- end }}
