@@ -110,6 +110,9 @@ class Cluster(contextlib.ExitStack):
             for name in ("cpuset.cpus", "cpuset.mems"):
                 if (cgroup / name).exists():
                     (cgroup / name).write_text((cgroup.parent / name).read_text())
+            # Otherwise the pauses of clients would show how busy other programs keep the host.
+            if (cgroup / "cpu.shares").exists():
+                (cgroup / "cpu.shares").write_text("16384")
         enter = "".join(f"echo $$ >{cgroup}/cgroup.procs; " for cgroup in cgroups) + 'exec "$@"'
         unshare = "setpriv --pdeathsig KILL unshare --net --mount --pid --cgroup --uts --ipc --mount-proc --kill-child"
         script = pathlib.Path(__file__).with_name("machine.sh")
