@@ -7,6 +7,7 @@
 
 #include <cerrno>
 
+#include "base/backoff.h"
 #include "io/net_address.h"
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
@@ -19,7 +20,7 @@ constexpr int kAcceptsPerTurn = 64;
 /// A shard that is asked for may have so many connections more than the one with the fewest.
 constexpr size_t kMostAhead = 16;
 constexpr Duration kFullPause = std::chrono::milliseconds(10);
-constexpr Duration kResourcePause = std::chrono::milliseconds(100);
+constexpr Duration kWarningInterval = std::chrono::seconds(1);
 
 /// A connection on its way to its shard; the message owns itself.
 class Handover final : public Message {
@@ -229,9 +230,12 @@ Acceptor::Burst Acceptor::accept_burst(std::string& problem) {
 Task<> Acceptor::serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn) {
     // The socket has to be closed on its own shard, and any shard may drop `self` last.
     ListeningSocket socket = std::move(self->socket_);
+    Backoff backoff(home, kDefaultBackoff);
+    Instant next_warning = home.now();
     while (!self->is_closing()) {
         std::string problem;
         const Burst burst = self->accept_burst(problem);
+        if (burst != Burst::out_of_resources) backoff.reset();
         if (burst == Burst::drained) {
             auto wait = wait_for_socket(home, socket, Socket::wait_read);
             (void)co_await wait;
@@ -240,8 +244,11 @@ Task<> Acceptor::serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const 
         } else if (burst == Burst::all_full) {
             (void)co_await home.sleep_for(kFullPause);
         } else {
-            if (warn) warn(problem);
-            (void)co_await home.sleep_for(kResourcePause);
+            if (warn && home.now() >= next_warning) {
+                warn(problem);
+                next_warning = home.now() + kWarningInterval;
+            }
+            (void)co_await backoff.sleep();
         }
     }
 }

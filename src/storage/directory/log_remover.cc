@@ -6,6 +6,7 @@
 #include "storage/directory/kept_folder.h"
 #include "storage/log/log_erase.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/segment/space_backoff.h"
 
 namespace ottla::storage {
 namespace {
@@ -34,9 +35,9 @@ void LogRemover::add_directory(ShardDirectory& directory) {
     checkpoints_.try_emplace(directory.context().path(), directory);
 }
 
-Task<bool> LogRemover::should_retry(Status attempt) {
+Task<bool> LogRemover::should_retry(Status attempt, Backoff& backoff) {
     if (attempt || attempt.error().code != ErrorCode::no_space || is_stopping_) co_return false;
-    (void)co_await ports_.runtime.sleep_for(settings_.disk_interval);
+    (void)co_await backoff.sleep();
     co_return true;
 }
 
@@ -51,6 +52,7 @@ Task<Status> LogRemover::prepare_to_keep(LogInstance& log, KeptLog kept) {
 
 Task<Result<std::optional<std::string>>> LogRemover::erase(LogInstance& log,
                                                            std::optional<KeptLog>& kept) {
+    Backoff backoff = space_backoff(ports_.runtime, settings_);
     while (kept) {
         kept->log_dir = log.directory().path();
         const Status ready = co_await prepare_to_keep(log, *kept);
@@ -68,7 +70,7 @@ Task<Result<std::optional<std::string>>> LogRemover::erase(LogInstance& log,
                 co_return std::unexpected(revoked.error());
             kept.reset();
         } else {
-            const bool again = co_await should_retry(ready);
+            const bool again = co_await should_retry(ready, backoff);
             if (!again) co_return std::unexpected(ready.error());
         }
     }
@@ -110,9 +112,10 @@ Task<Result<std::unique_ptr<Log>>> LogRemover::restore(ShardDirectory& host,
     host.add(own);
     own.files().folder().request_sync();
     Status done;
+    Backoff backoff = space_backoff(ports_.runtime, settings_);
     for (bool again = true; again;) {
         done = co_await checkpoints_.at(host.context().path()).run();
-        again = co_await should_retry(done);
+        again = co_await should_retry(done, backoff);
     }
     if (done) done = co_await rename_restored(own, reason);
     if (!done) co_return fail(ErrorCode::kafka_storage_error, done.error().detail);

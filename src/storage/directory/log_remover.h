@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "storage/directory/kept_log.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/log/log.h"
@@ -60,7 +61,7 @@ private:
     };
 
     /// Whether an attempt met a full disk, and is to be repeated now.
-    Task<bool> should_retry(Status attempt);
+    Task<bool> should_retry(Status attempt, Backoff& backoff);
     Task<Status> prepare_to_keep(LogInstance& log, KeptLog kept);
 
     Ports ports_;

@@ -10,6 +10,7 @@
 #include "storage/flush/interim_snapshots.h"
 #include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/space_backoff.h"
 
 namespace ottla::storage {
 namespace {
@@ -55,6 +56,7 @@ void Checkpointer::start() { home_.runtime().spawn(run()); }
 Task<> Checkpointer::run() {
     const Gate::Pass pass = home_.gate().enter();
     Journal& journal = home_.journal();
+    Backoff backoff = space_backoff(home_.runtime(), home_.settings());
     while (pass && !home_.is_ending()) {
         auto sleep = home_.runtime().sleep_for(home_.settings().checkpoint_interval);
         auto hurry = queue_.urgent().wait();
@@ -68,7 +70,8 @@ Task<> Checkpointer::run() {
         const Status done = co_await checkpoint(full);
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         // Whoever is pressed asks for the next one at once: not on a full disk.
-        if (!done) (void)co_await home_.rest(home_.settings().disk_interval);
+        if (!done) (void)co_await home_.rest(backoff.next());
+        if (done) backoff.reset();
         // Nor while a deletion, move or cleaning holds the journal back, which no checkpoint can change.
         if (done && forgotten == forgotten_through_ && journal.usage().wants_checkpoint)
             (void)co_await home_.rest(kBlockedRetryInterval, home_.capacity_changed());

@@ -7,6 +7,7 @@
 
 #include "storage/journal/journal_replay.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/space_backoff.h"
 
 namespace ottla::storage {
 namespace {
@@ -501,14 +502,14 @@ Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHead
     const std::span<std::byte> bytes(group.chunk->block->data() + group.begin,
                                      blocks.size() - group.padding);
     previous_crc_ = seal_group(bytes, header, BatchCrcs::verified);
-    while (true) {
+    for (Backoff backoff = space_backoff(runtime_, settings_);;) {
         progress_.writing_since = runtime_.now();
         const Status done = co_await write_blocks(group, header, blocks);
         progress_.writing_since = kNever;
         if (done) co_return blocks.size();
         if (done.error().code != ErrorCode::no_space || error_ || !patient_) CO_TRY_STATUS(done);
         report_stall(done.error());
-        CO_TRY_STATUS(co_await runtime_.sleep_for(settings_.disk_interval));
+        CO_TRY_STATUS(co_await backoff.sleep());
     }
 }
 

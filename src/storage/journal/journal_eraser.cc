@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "storage/segment/space_backoff.h"
+
 namespace ottla::storage {
 namespace {
 
@@ -55,18 +57,21 @@ Task<Status> JournalEraser::run_pass() {
 
 Task<Status> JournalEraser::erase(Target target, uint64_t before, Duration within) {
     const Instant deadline = runtime_.now() + within;
-    for (;;) {
+    for (Backoff backoff = space_backoff(runtime_, settings_);;) {
         const Instant began = runtime_.now();
         const Result<size_t> left = co_await erase_piece(target, before);
         if (left && *left == 0) co_return Status();
-        Duration pause = settings_.disk_interval;
+        Duration pause{};
         if (left) {
+            backoff.reset();
             const Duration step = std::min((deadline - began) / static_cast<int64_t>(*left + 1),
                                            settings_.erase_interval / kMaxPauseFraction);
             pause = std::max(step - (runtime_.now() - began), Duration());
-        } else if (left.error().code != ErrorCode::would_block &&
-                   left.error().code != ErrorCode::no_space) {
+        } else if (left.error().code == ErrorCode::would_block ||
+                   left.error().code == ErrorCode::no_space) {
             // A file system that copies on write needs space even to overwrite, so that is tried again.
+            pause = backoff.next();
+        } else {
             co_return std::unexpected(left.error());
         }
         CO_TRY_STATUS(co_await background_.sleep_for(pause));

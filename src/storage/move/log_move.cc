@@ -10,6 +10,7 @@
 #include "storage/move/move_count.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/space_backoff.h"
 
 namespace ottla::storage {
 namespace {
@@ -74,13 +75,14 @@ Task<> LogMove::pause(Duration most) {
 
 Task<Status> LogMove::run() {
     Status done = co_await begin();
+    Backoff backoff = space_backoff(runtime(), to().directory().settings());
     while (done && !swapped_) {
         done = co_await catch_up();
         if (done) done = co_await swap();
         if (done || done.error().code != ErrorCode::would_block) continue;
         // No space, or no quiet moment: it was worth a try.
         done = Status();
-        co_await pause(to().directory().settings().disk_interval);
+        co_await pause(backoff.next());
     }
     co_return co_await finish(done);
 }
@@ -374,9 +376,10 @@ Task<Status> LogMove::take_over() {
     const std::string path = join_path(own.directory().path(), name);
     CO_TRY_STATUS(co_await own.files().queue().take());
     Status renamed = co_await files.rename(own.state().identity().path, path);
+    Backoff backoff = space_backoff(runtime(), own.directory().settings());
     while (!renamed && renamed.error().code == ErrorCode::no_space && !own.directory().error() &&
            stop_ == Stop::no) {
-        co_await pause(own.directory().settings().disk_interval);
+        co_await pause(backoff.next());
         renamed = co_await files.rename(own.state().identity().path, path);
     }
     if (renamed) own.state().take_name(name);

@@ -60,7 +60,10 @@ Task<> TieredReplicas::verify(PartitionKey key, Offset end, Entry& entry) {
     (void)co_await verifications_.take(1);
     const Status read = co_await read_copies(key, end, entry);
     verifications_.give_back(1);
-    if (!read) (void)co_await context_.background.sleep_for(retry_delay(context_.runtime, 5));
+    entry.failed_verifications = read ? 0 : entry.failed_verifications + 1;
+    if (!read)
+        (void)co_await context_.background.sleep_for(
+            retry_delay(context_.runtime, entry.failed_verifications));
     entry.is_verifying = false;
     due_[key] = Instant();
 }

@@ -36,6 +36,7 @@ private:
         uint32_t failures = 0;
         uint64_t rolled_in_round = 0;
         bool is_verifying = false;
+        uint32_t failed_verifications = 0;
         /// This node has just read from the remote copies of its local segments below this.
         Offset verified_end;
         replication::RemoteUsage usage;
