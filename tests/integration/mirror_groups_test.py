@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where groups resume after a switch to a mirror, and what a mirror shows of a source that it cannot read."""
 
+import concurrent.futures
 import contextlib
+import itertools
 import struct
 import unittest
 
@@ -27,6 +29,14 @@ def join_static(node, group, topic):
 
 def leave_static(node, group):
     call(node, "LeaveGroup", 3, {"group_id": group, "members": [{"member_id": "", "group_instance_id": "one"}]})
+
+
+def abort_transaction(node):
+    call(node, "InitProducerId", 1, {"transactional_id": "open", "transaction_timeout_ms": 600_000})
+
+
+def group_age(node):
+    return rows(node, "mirror describe m --groups")[0]["age_seconds"]
 
 
 class LogStart(TwoSites):
@@ -55,6 +65,37 @@ class LogStart(TwoSites):
         self.overtake(cluster)
         self.assertIn("resumes at that log start", said(cluster.nodes[2], "mirror failover m --all-topics --execute"))
         self.assertIn("c\n", do(cluster, "consume t --group app --max-messages 1"))
+
+    def test_each_partition_resumes_at_its_own_log_start_or_offset(self):
+        def commit_wide(*offsets):
+            partitions = [{"partition_index": i, "committed_offset": one} for i, one in enumerate(offsets)]
+            topics = [{"name": "wide", "partitions": partitions}]
+            call(self.east, "OffsetCommit", 8, {"group_id": "app", "topics": topics})
+
+        do(self.east, "topic create wide --partitions 3")
+        for index in range(3):
+            do(self.east, f"produce wide --partition {index}", "0\n1\n2\n3\n")
+        call(self.east, "FindCoordinator", 3, {"key": "app"})
+        commit_wide(0, 1, 2)
+        do(self.west, f"mirror create m --source {self.east.address} {HOURLY}")
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+        commit_wide(3, 2, 3)
+        starts = [{"partition_index": i, "offset": one} for i, one in enumerate((3, 2, 1))]
+        call(self.east, "DeleteRecords", 1, {"topics": [{"name": "wide", "partitions": starts}], "timeout_ms": 9000})
+        wait_until(lambda: len(records(self.west, "wide")) == 6)
+        do(self.west, "mirror failover m --all-topics --execute")
+        read = do(self.west, "consume wide --group app --max-messages 5 --format '%p:%v\\n'")
+        self.assertEqual(sorted(read.split()), ["0:3", "1:2", "1:3", "2:2", "2:3"])
+
+    def test_a_share_group_resumes_at_the_log_start(self):
+        do(self.east, "config alter group q --set share.auto.offset.reset=earliest")
+        do(self.east, "consume t --group q --share --max-messages 1")
+        do(self.west, f"mirror create m --source {self.east.address} {HOURLY}")
+        wait_until(lambda: group_states(self.west) == {"q": "mirrored"})
+        trim(self.east, "t", 2)
+        wait_until(lambda: records(self.west, "t", "%v") == ["c"])
+        do(self.west, "mirror failover m t --execute")
+        self.assertEqual(do(self.west, "consume t --group q --share --max-messages 1"), "c\n")
 
     def test_a_member_keeps_no_deleted_offset_but_a_commit_of_a_client_stays(self):
         commit(self.east, "own", "t", 1)
@@ -92,7 +133,7 @@ class TwoMirrors(TwoSites):
         open_transaction(self.east, "output")
         commit(self.east, "app", "t", 3)
         wait_until(lambda: group_states(self.west) == {"app": "waiting"})
-        wait_until(lambda: rows(self.west, "mirror describe m --groups")[0]["age_seconds"] >= 5)
+        wait_until(lambda: group_age(self.west) >= 5)
         self.east.kill()
         do(self.west, "mirror failover n --all-topics --execute")
         do(self.west, "mirror delete n")
@@ -128,6 +169,101 @@ class TwoMirrors(TwoSites):
         self.assertEqual(committed(self.west, "app"), {"t": 4})
 
 
+class InputFirst(TwoSites):
+    """The mirror m has only t, and has stored the offset of a group that writes to output."""
+
+    def setUp(self):
+        super().setUp()
+        do(self.east, "topic create output")
+        commit(self.east, "app", "t", 1)
+        self.mirror("--set topics.include=t,new")
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+
+    def add_output(self, name):
+        """To m, or as another mirror."""
+        if name == "m":
+            do(self.west, "mirror alter m --set topics.include=t,output")
+        else:
+            do(self.west, f"mirror create {name} --source {self.east.address} --set topics.include=output")
+
+    def check_ahead_until_copied(self, name):
+        open_transaction(self.east, "output")
+        self.add_output(name)
+        wait_until(lambda: group_states(self.west) == {"app": "ahead"}, limit=20)
+        for one in {"m", name}:
+            wait_until(lambda one=one: "is ahead" in said(self.west, f"mirror failover {one} --all-topics"))
+        abort_transaction(self.east)
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+
+    def test_a_group_is_ahead_of_an_output_that_a_later_mirror_still_lacks(self):
+        self.check_ahead_until_copied("n")
+
+    def test_a_group_is_ahead_of_an_output_that_was_included_later(self):
+        self.check_ahead_until_copied("m")
+
+    def test_a_topic_that_is_new_at_the_source_puts_no_group_ahead(self):
+        do(self.west, f"mirror alter m {HOURLY}")
+        wait_until(lambda: group_age(self.west) >= 2)
+        do(self.east, "topic create new")
+        open_transaction(self.east, "new")
+        do(self.west, "mirror alter m --set sync.interval.ms=200")
+        wait_for(self.west, "new", reason="transaction is open")
+        self.assertEqual(group_states(self.west), {"app": "mirrored"})
+
+    def stand_still(self):
+        """A preview of the output's promotion, which is more than 5 s old afterwards."""
+        self.add_output("m")
+        wait_for(self.west, "output", lag=0)
+        do(self.west, f"mirror alter m {HOURLY}")
+        do(self.west, "mirror promote m output")
+        age = group_age(self.west)
+        wait_until(lambda: group_age(self.west) > age + 6)
+
+    def test_a_commit_after_the_preview_is_not_left_out_for_a_member_here(self):
+        self.stand_still()
+        join_static(self.west, "app", "t")
+        commit(self.east, "app", "t", 3)
+        refusal = failure(self.west, "mirror promote m output --execute --timeout-ms 6000")
+        self.assertIn("at offset 3 of t-0 at the source, and at 1 here", refusal)
+        leave_static(self.west, "app")
+        do(self.west, "mirror promote m output --execute")
+        self.assertEqual(committed(self.west, "app"), {"t": 3})
+
+    def test_a_commit_after_the_preview_waits_for_its_records(self):
+        self.stand_still()
+        do(self.west, "mirror pause m t")
+        do(self.east, "produce t", "d\n")
+        commit(self.east, "app", "t", 4)
+        self.assertIn("at offset 4 of t-0", failure(self.west, "mirror promote m output --execute --timeout-ms 4000"))
+        do(self.west, "mirror resume m t")
+        do(self.west, "mirror promote m output --execute")
+        self.assertEqual(committed(self.west, "app"), {"t": 4})
+
+    def test_a_commit_in_another_mirror_after_a_failed_promotion_is_not_left_out(self):
+        self.add_output("n")
+        do(self.west, f"mirror alter m {HOURLY}")
+        join_static(self.west, "app", "t")
+        for offset, timeout in ((2, 13000), (3, 6000)):
+            commit(self.east, "app", "t", offset)
+            refusal = failure(self.west, f"mirror promote n output --execute --timeout-ms {timeout}")
+            self.assertIn(f"at offset {offset} of t-0 at the source, and at 1 here", refusal)
+        leave_static(self.west, "app")
+        commit(self.east, "app", "t", 2)
+        do(self.west, "mirror promote n output --execute")
+        self.assertEqual(committed(self.west, "app"), {"t": 2})
+
+    def test_a_group_that_keeps_committing_holds_up_no_promotion_of_other_topics(self):
+        self.add_output("n")
+        do(self.west, f"mirror alter m {HOURLY}")
+        do(self.west, "mirror pause m t")
+        do(self.east, "produce t", "x\n" * 5000)
+        offsets = itertools.count(4)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            promotion = pool.submit(do, self.west, "mirror promote n output --execute")
+            wait_until(lambda: commit(self.east, "app", "t", next(offsets)) or promotion.done())
+            promotion.result()
+
+
 class States(TwoSites):
     def setUp(self):
         super().setUp()
@@ -137,7 +273,7 @@ class States(TwoSites):
 
     def test_a_group_that_moves_on_while_older_offsets_wait_is_not_mirrored(self):
         open_transaction(self.east, "t")
-        wait_until(lambda: rows(self.west, "mirror describe m --groups")[0]["age_seconds"] >= 2)
+        wait_until(lambda: group_age(self.west) >= 2)
         commit(self.east, "app", "t", 3)
         wait_until(lambda: group_states(self.west) == {"app": "waiting"}, limit=30)
         self.assertEqual(findings(self.west)["group_behind"], ["app"])
@@ -151,6 +287,16 @@ class States(TwoSites):
         leave_static(self.west, "app")
         do(self.west, "mirror promote m t --execute")
         self.assertEqual(committed(self.west, "app"), {"t": 3})
+
+    def test_a_static_member_of_the_consumer_protocol_counts_while_it_is_away(self):
+        member = {"group_id": "app", "member_id": "m", "instance_id": "one"}
+        joining = {"rebalance_timeout_ms": 300_000, "subscribed_topic_names": ["t"], "topic_partitions": []}
+        call(self.west, "ConsumerGroupHeartbeat", 1, member | joining)
+        call(self.west, "ConsumerGroupHeartbeat", 1, member | {"member_epoch": -2})
+        commit(self.east, "app", "t", 3)
+        refusal = failure(self.west, "mirror promote m --all-topics --execute --timeout-ms 9000")
+        self.assertIn("at offset 3 of t-0 at the source, and at 1 here", refusal)
+        self.assertEqual(group_states(self.west), {"app": "moved"})
 
     def test_only_a_commit_here_that_is_behind_the_source_is_a_loss(self):
         for group, here in (("app", 3), ("tested", 0)):

@@ -162,19 +162,31 @@ Task<std::map<std::string, CommitResult>> Destination::call_coordinators(
         if (own.empty() || own.back().groups.size() == kGroupsPerRequest) own.push_back({mirror});
         own.back().groups.push_back(std::move(group));
     }
+    std::vector<Task<std::map<std::string, CommitResult>>> calls;
+    calls.reserve(requests.size());
+    for (auto& [coordinator, own] : requests)
+        calls.push_back(call_in_order(coordinator, name, std::move(own), timeout));
+    auto responses = co_await when_all(runtime(), std::move(calls));
     std::map<std::string, CommitResult> results;
-    for (const auto& [coordinator, own] : requests) {
-        Result<std::vector<CommitResult>> sent = std::vector<CommitResult>();
-        for (const CommitRequest& request : own) {
-            if (sent) sent = co_await call_coordinator(coordinator, name, request, timeout);
-            for (size_t i = 0; i < request.groups.size(); ++i)
-                results[request.groups[i].id] =
-                    sent ? (*sent)[i]
-                         : CommitResult{.error = "the request to its coordinator failed: " +
-                                                 sent.error().detail,
-                                        .is_unsupported =
-                                            sent.error().code == ErrorCode::unsupported_version};
-        }
+    for (auto& some : responses) results.merge(some);
+    co_return results;
+}
+
+Task<std::map<std::string, CommitResult>> Destination::call_in_order(
+    BrokerId coordinator,
+    std::string_view name,
+    std::vector<CommitRequest> requests,
+    Duration timeout) {
+    std::map<std::string, CommitResult> results;
+    Result<std::vector<CommitResult>> sent = std::vector<CommitResult>();
+    for (const CommitRequest& request : requests) {
+        if (sent) sent = co_await call_coordinator(coordinator, name, request, timeout);
+        for (size_t i = 0; i < request.groups.size(); ++i)
+            results[request.groups[i].id] =
+                sent ? std::move((*sent)[i])
+                     : CommitResult{
+                           .error = "the request to its coordinator failed: " + sent.error().detail,
+                           .is_unsupported = sent.error().code == ErrorCode::unsupported_version};
     }
     co_return results;
 }

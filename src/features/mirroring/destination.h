@@ -75,6 +75,11 @@ private:
         std::string mirror,
         std::vector<broker::MirroredGroup> groups,
         Duration timeout);
+    /// After a request has failed, the rest get its error.
+    Task<std::map<std::string, CommitResult>> call_in_order(BrokerId coordinator,
+                                                            std::string_view name,
+                                                            std::vector<CommitRequest> requests,
+                                                            Duration timeout);
     Task<Result<std::vector<CommitResult>>> call_coordinator(BrokerId coordinator,
                                                              std::string_view name,
                                                              CommitRequest request,

@@ -369,7 +369,7 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
     if (is_repeated) {
         co_await syncer->refresh();
     } else {
-        promoted = co_await syncer->promote(command, decisive);
+        promoted = co_await syncer->promoter().promote(command, decisive);
     }
     if (!promoted && promoted.error().code != ErrorCode::would_block) co_return promoted;
     CO_TRY_STATUS(named_topics(destination_.image(), command));

@@ -8,6 +8,7 @@
 
 #include "base/backoff.h"
 #include "base/printable.h"
+#include "base/time_slice.h"
 #include "features/mirroring/sync/plan.h"
 
 namespace ottla::mirroring {
@@ -77,7 +78,9 @@ Task<> try_raise(Destination& destination,
     };
     const auto read = co_await destination.read_offsets(mirror, groups_named(left), kReadTimeout);
     std::vector<broker::MirroredGroup> low;
+    TimeSlice slice(destination.runtime());
     for (const auto& [id, result] : read) {
+        if (slice.is_over()) co_await slice.yield();
         if (!has_succeeded(id, result)) continue;
         auto offsets = plan_raise(starts, result.offsets, left.at(id));
         // What an earlier attempt has written is readable before it is committed, and a raise waits for that.
@@ -108,7 +111,9 @@ Task<> read_local_offsets(Destination& destination, std::string mirror, SyncStat
     }
     const auto results =
         co_await destination.read_offsets(std::move(mirror), groups_named(ids), kTimeout);
+    TimeSlice slice(destination.runtime());
     for (const auto& [id, result] : results) {
+        if (slice.is_over()) co_await slice.yield();
         if (result.error.empty()) sync.groups[id].set_local(result.offsets);
     }
 }

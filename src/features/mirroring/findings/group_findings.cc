@@ -66,7 +66,19 @@ private:
 
     /// A group that has stopped may be the application that moves with the named topics.
     [[nodiscard]] bool has_stopped(const GroupStatus& group) const {
-        return view_.now - group.changed_at >= kStandstill;
+        return group.changed_after < view_.stage.cutoff ||
+               view_.now - group.changed_at >= kStandstill;
+    }
+
+    /// Whether the promotion has tried to store an offset in vain. The copy may have caught up since.
+    [[nodiscard]] bool was_left_out(const GroupStatus& group,
+                                    Offset offset,
+                                    const PartitionView& copy) const {
+        if (!view_.stage.has_stored_offsets || group.changed_after >= view_.stage.cutoff)
+            return false;
+        const Offset ours = position_in(*group.stored, copy.key);
+        if (ours > offset) return ours.value() > copy.log_start;
+        return ours < offset && (copy.source_end < 0 || offset.value() <= copy.source_end);
     }
 
     /// An empty text is no finding.
@@ -171,7 +183,8 @@ private:
                 view_.now - one.confirmed_at < kStandstill ||
                 (copy.topic->state == MirrorState::paused && copy.topic->has_source_id);
             if (!is_same_log || one.state == "stopped" || one.log_end < 0 ||
-                one.log_end < std::min(offset.value(), one.source_end))
+                one.log_end < std::min(offset.value(), one.source_end) ||
+                was_left_out(group, offset, one))
                 return fmt::format(
                     "is at offset {} of {}-{}, whose copy is behind or not running, so if it "
                     "writes to the promoted topics it repeats its output",
@@ -199,8 +212,8 @@ private:
                 continue;
             return fmt::format(
                 "is at offset {} of {}-{} here, whose records below {} are deleted, so after a "
-                "failover it "
-                "resumes at that log start, and the output of the deleted records may be missing",
+                "failover it resumes at that log start, and the output of the deleted records may "
+                "be missing",
                 offset.value(), copy.topic->name, key.index.value(), copy.partition->log_start);
         }
         return {};

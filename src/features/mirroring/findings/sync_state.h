@@ -57,6 +57,8 @@ struct GroupStatus {
     bool is_unread = false;
     /// When its offsets at the source were last seen to change.
     Instant changed_at = kLongAgo;
+    /// Its last commit that has changed or added an offset is known to be later than this.
+    Instant changed_after = kLongAgo;
     /// When the offsets that are stored here were read.
     std::optional<Instant> read_at;
     /// The topics of which it has an offset in an open transaction. Only a promotion asks for them.

@@ -320,7 +320,8 @@ MirrorView view_of(const MetadataImage& image,
                     .imports_schemas = !mirror.text(key::kRegistryUrl).empty(),
                     .has_registry = metadata::has_schema_registry(image),
                     .now = seen.now,
-                    .wall_time = seen.wall_time};
+                    .wall_time = seen.wall_time,
+                    .stage = seen.stage};
     for (const metadata::TopicPtr& topic : MirrorEntry(image, mirror.name).topics())
         view.topics.push_back(topic_view(image, brokers, *topic, seen));
     view.acls = local_acls(image, brokers, mirror, view, std::move(seen.planned));

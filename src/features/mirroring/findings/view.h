@@ -93,6 +93,14 @@ struct LocalAcl {
 
 enum class Purpose : uint8_t { describe, set_up, promote, fail_over };
 
+/// How far an attempt of `promote --execute` has come.
+struct PromotionStage {
+    /// A group that has not committed since then has stopped. See Standstill::cutoff.
+    Instant cutoff = kLongAgo;
+    /// The offsets of a reading after the cutoff have been stored, as far as that was possible.
+    bool has_stored_offsets = false;
+};
+
 struct MirrorView {
     Purpose purpose = Purpose::describe;
     std::string name;
@@ -121,6 +129,7 @@ struct MirrorView {
     bool has_siblings = false;
     /// The groups that those have marked as ahead, each with its mirror.
     std::map<std::string, std::string> ahead_in_siblings{};
+    PromotionStage stage{};
 
     /// A listing also omits what the source's user may not describe, but a request by name tells which it is.
     [[nodiscard]] bool is_deleted_at_source(const TopicView& topic) const;
@@ -138,6 +147,7 @@ struct Observation {
     /// The topics that are about to be created or adopted.
     std::set<std::string> planned{};
     bool adopts = false;
+    PromotionStage stage{};
 };
 
 MirrorView view_of(const MetadataImage& image,

@@ -44,9 +44,10 @@ std::set<std::string> GroupSync::known() const {
     return names;
 }
 
-Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading, Instant began) {
+Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading) {
+    const Instant last_read_at = state_.groups_read_at.value_or(kLongAgo);
     if (source.status) {
-        state_.groups_read_at = began;
+        state_.groups_read_at = reading.began;
         std::erase_if(state_.groups,
                       [&](const auto& one) { return !source.groups.contains(one.first); });
     }
@@ -63,6 +64,7 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
             return now != kNoOffset && now != before.second;
         };
         if (std::ranges::any_of(*status.at_source, has_moved)) status.changed_at = reading.at;
+        if (*positions != *status.at_source) status.changed_after = last_read_at;
         status.at_source = *positions == *status.stored ? status.stored : std::move(positions);
     }
     for (const auto& [id, group] : source.groups) {
@@ -91,6 +93,28 @@ Task<> GroupSync::store_names(const SourceGroups& source, const OffsetReading& r
     if (!changes.empty())
         (void)co_await destination_.change(mirror_, Operation::note,
                                            named_items(std::move(changes)));
+}
+
+Task<Status> GroupSync::mark_all_ahead() {
+    const bool was_ahead = has_ahead();
+    for (auto& [id, group] : state_.groups) {
+        if (group.state == GroupStatus::State::mirrored) group.state = GroupStatus::State::ahead;
+    }
+    if (!has_ahead()) co_return Status();
+    if (!was_ahead) log_ahead();
+    co_return co_await store_marks(false);
+}
+
+bool GroupSync::has_ahead() const {
+    return std::ranges::any_of(state_.groups, [](const auto& one) {
+        return one.second.state == GroupStatus::State::ahead;
+    });
+}
+
+void GroupSync::log_ahead() const {
+    destination_.services().log.write(
+        LogLevel::warning,
+        fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
 }
 
 bool GroupSync::has_marks() const {
@@ -137,14 +161,12 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
     const Instant read_at = reading.at;
     std::vector<broker::MirroredGroup> groups =
         plan_offsets(destination_.image(), std::move(reading), survey);
-    const auto any_is_ahead = [this] {
-        return std::ranges::any_of(
-            state_.groups, [](const auto& one) { return one.second.state == State::ahead; });
-    };
-    const bool was_ahead = any_is_ahead();
+    const bool was_ahead = has_ahead();
     std::map<std::string, std::shared_ptr<const GroupPositions>> sent;
     std::set<std::string> idle;
+    TimeSlice slice(destination_.runtime());
     for (const broker::MirroredGroup& group : groups) {
+        if (slice.is_over()) co_await slice.yield();
         GroupStatus& status = state_.groups[group.id];
         // The same offsets were stored when all their output had arrived.
         const auto positions = positions_of(group);
@@ -156,10 +178,7 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
         // A failover must know it even if the response has not arrived.
         if (is_ahead && !is_idle && status.state != State::moved) status.state = State::ahead;
     }
-    if (!was_ahead && any_is_ahead())
-        destination_.services().log.write(
-            LogLevel::warning,
-            fmt::format("mirror {}: group offsets are ahead of the copied records", mirror_.name));
+    if (!was_ahead && has_ahead()) log_ahead();
     if (is_ahead) CO_TRY_STATUS(co_await store_marks(false));
     const auto results = co_await destination_.commit(mirror_.name, std::move(groups));
     Status status;
@@ -199,7 +218,9 @@ Task<Status> GroupSync::read_moved(std::vector<broker::MirroredGroup> groups) {
     const auto results = co_await destination_.read_offsets(mirror_.name, std::move(groups),
                                                             std::chrono::seconds(15));
     Status status;
+    TimeSlice slice(destination_.runtime());
     for (const auto& [id, result] : results) {
+        if (slice.is_over()) co_await slice.yield();
         if (result.error.empty()) {
             state_.groups[id].set_local(result.offsets);
         } else if (!result.is_unsupported) {

@@ -26,11 +26,12 @@ public:
 
     /// The groups that were seen before, and those that groups.include names.
     [[nodiscard]] std::set<std::string> known() const;
-    /// `began`: before the first request of that reading.
-    Task<> learn(const SourceGroups& source, const OffsetReading& reading, Instant began);
+    Task<> learn(const SourceGroups& source, const OffsetReading& reading);
     /// Stores the offsets as far as the copies have their records. Unless `is_ahead`, every copy has reached the
     /// source's end of that reading.
     Task<Status> commit(OffsetReading reading, const Survey& survey, bool is_ahead);
+    /// Those that are `mirrored`, until a commit that is not ahead.
+    Task<Status> mark_all_ahead();
     [[nodiscard]] bool has_marks() const;
     /// The settings of the share groups that have not moved: of all, or of the next hundred in turn.
     Task<Status> copy_settings(bool of_all);
@@ -40,6 +41,8 @@ private:
     [[nodiscard]] std::multimap<std::string, StoredGroupName> stored_names() const {
         return stored_group_names(MirrorEntry(destination_.image(), mirror_.name));
     }
+    [[nodiscard]] bool has_ahead() const;
+    void log_ahead() const;
     /// Learns which offsets those groups have kept here.
     Task<Status> read_moved(std::vector<broker::MirroredGroup> groups);
     /// `has_caught_up`: the groups that read only promoted topics are not ahead any more.

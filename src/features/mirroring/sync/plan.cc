@@ -201,6 +201,20 @@ std::vector<broker::MirroredGroup> local_offsets(const MetadataImage& image,
     return groups;
 }
 
+void OffsetReading::keep_only(const std::vector<metadata::TopicPtr>& topics) {
+    std::set<Uuid> ids;
+    for (const metadata::TopicPtr& topic : topics) ids.insert(topic->id);
+    std::erase_if(ends, [&ids](const auto& one) { return !ids.contains(one.first.topic_id); });
+    for (broker::MirroredGroup& group : groups) {
+        const size_t dropped = std::erase_if(group.offsets, [&ids](const auto& one) {
+            return !ids.contains(one.partition.topic_id);
+        });
+        if (dropped > 0) group.is_complete = false;
+        std::ranges::sort(group.offsets, {}, &broker::MirroredOffset::partition);
+    }
+    std::erase_if(groups, [](const auto& group) { return group.offsets.empty(); });
+}
+
 void OffsetReading::correct_ends(const OffsetReading& later) {
     const size_t gone =
         std::erase_if(ends, [&](const auto& one) { return !later.ends.contains(one.first); });

@@ -92,7 +92,11 @@ struct OffsetReading {
     Offsets ends;
     /// A topic of the source could not be created here, or a failover has left it without some records.
     bool lacks_topics = false;
+    /// Before the first request for the offsets, so they have every commit that was acknowledged by then.
+    Instant began = kLongAgo;
 
+    /// It also sorts each group's offsets.
+    void keep_only(const std::vector<metadata::TopicPtr>& topics);
     /// A later end is as safe as one that could not be read, or that a follower has truncated.
     void correct_ends(const OffsetReading& later);
 };

@@ -1,1 +1,1 @@
-ottla_tests(partition_copy_test.cc summary_test.cc)
+ottla_tests(partition_copy_test.cc promotion_test.cc summary_test.cc)
