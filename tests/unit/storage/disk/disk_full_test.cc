@@ -261,7 +261,7 @@ TEST_F(DiskFull, AJournalThatMeetsAFullDiskAcknowledgesNothingAndGoesOnWhenThere
     failure.file_kind = FileOp::Kind::write;
     failure.path = "ottla-journal/journal-";
     failure.error = ErrorCode::no_space;
-    for (int i = 0; i < 3; ++i) bench.bench.disk().plan(failure);
+    for (int i = 0; i < 5; ++i) bench.bench.disk().plan(failure);
     EXPECT_TRUE(append(log, std::string(30'000, 'd')));
     bench.run_for(std::chrono::milliseconds(700));
     EXPECT_EQ(log.durable_end(), Offset{1}) << "in doubt, not acknowledged";
