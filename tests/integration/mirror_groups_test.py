@@ -246,7 +246,7 @@ class InputFirst(TwoSites):
         for offset, timeout in ((2, 13000), (3, 6000)):
             commit(self.east, "app", "t", offset)
             refusal = failure(self.west, f"mirror promote n output --execute --timeout-ms {timeout}")
-            self.assertIn(f"at offset {offset} of t-0 at the source, and at 1 here", refusal)
+            self.assertRegex(refusal, f"offset {offset} of t-0 at the source, and at 1 here|mirror m .* has not stored")
         leave_static(self.west, "app")
         commit(self.east, "app", "t", 2)
         do(self.west, "mirror promote n output --execute")

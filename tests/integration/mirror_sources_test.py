@@ -101,6 +101,23 @@ class Fetches(Sources):
         wait_for(self.copy, "u", log_end=1, reason="transaction is open")
         self.assertEqual(records(self.copy, "u", "%v"), ["before it"])
 
+    def test_a_source_that_stops_reporting_its_ends_keeps_the_last_known_ones(self):
+        def list_offsets(request, forward):
+            response = forward(request)
+            for topic in response["topics"]:
+                for one in topic["partitions"]:
+                    one["error_code"] = 6
+            return response
+
+        create(self.copy, self.link)
+        wait_for(self.copy, "t", log_end=2)
+        do(self.copy, "mirror pause m t")
+        do(self.source, "produce t", "c\n")
+        wait_for(self.copy, "t", source_end=3)
+        self.link.hooks["ListOffsets"] = list_offsets
+        wait_until(lambda: "does not report its end" in notes(self.copy))
+        self.assertIn(b"t-0: the source ends at 3", cli(self.copy, "mirror", "failover", "m", "t").stderr)
+
 
 class Groups(Sources):
     def test_groups_that_are_not_listed_are_asked_for_by_name(self):

@@ -130,6 +130,10 @@ Task<> SourceReader::read_ends(SourceSnapshot& snapshot) {
         if (!is_copied) continue;
         snapshot.reading.ends[key] = higher_end(end, other);
         if (higher_end(end, other) == kNoOffset) uncertain.push_back(key);
+        // A failover needs the last known end of a source that was lost during this reading.
+        if (const auto last = context_.state.source_ends.find(key);
+            last != context_.state.source_ends.end())
+            known.insert(*last);
     }
     std::ranges::sort(uncertain);
     co_await find_backfill(snapshot);
