@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/settings/object_store.h"
+#include "config/node_facts.h"
 #include "metadata/extensions.h"
 #include "metadata/trash.h"
 #include "ottla/fan_out.h"
@@ -91,7 +92,7 @@ Task<Result<std::vector<remote::BackupName>>> Collector::find_expired(Collection
         std::ranges::sort(packs_, {}, &ObjectInfo::key);
         find_missing();
         return history_.expired(pass_.list, missing_, retention,
-                                std::min(pass_.audit.started_at, pass_.now));
+                                std::min(pass_.audit.started_at, pass_.now), services_.node.faults);
     };
     std::vector<remote::BackupName> expired = co_await run_on_worker(store_.runtime(), decide);
     if (expired.size() > kExpiriesPerPass) {

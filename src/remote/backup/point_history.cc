@@ -14,9 +14,13 @@ constexpr size_t kUnthinnedPoints = 120;
 constexpr int64_t kMaxErasureDelayMs = 86'400'000;
 
 /// The slots are aligned powers of two, so the last point of a slot is that of the narrower slots too.
-bool shares_time_slot(const BackupName& point, const BackupName& next, WallTime now) {
+bool shares_time_slot(const BackupName& point,
+                      const BackupName& next,
+                      WallTime now,
+                      int64_t retention_ms) {
     const auto age = static_cast<uint64_t>(std::max<int64_t>(now.value() - point.time.value(), 0));
-    const auto width = static_cast<int64_t>(std::bit_floor(1 + (age / 8)));
+    const auto max_width = static_cast<uint64_t>(std::max<int64_t>(retention_ms, 0)) / 64;
+    const auto width = static_cast<int64_t>(std::bit_floor(1 + std::min(age / 8, max_width)));
     return point.generation == next.generation &&
            point.time.value() / width == next.time.value() / width;
 }
@@ -194,7 +198,8 @@ std::set<std::string> PointHistory::missing(const std::vector<ObjectInfo>& packs
 std::vector<BackupName> PointHistory::expired(const PointList& list,
                                               const std::set<std::string>& missing,
                                               int64_t retention_ms,
-                                              WallTime now) const {
+                                              WallTime now,
+                                              TestFaults faults) const {
     std::vector<BackupName> names;
     std::set<BackupName> thinned;
     std::set<BackupName> staying;
@@ -210,7 +215,7 @@ std::vector<BackupName> PointHistory::expired(const PointList& list,
         const State state = points_.at(name);
         const auto& next = state == State::has_segments ? next_whole : next_with_packs;
         const bool is_thinned =
-            newer > kUnthinnedPoints && next && shares_time_slot(name, *next, now);
+            newer > kUnthinnedPoints && next && shares_time_slot(name, *next, now, retention_ms);
         const bool is_old = next && now.value() - next->time.value() >= retention_ms;
         const bool stays = pinned.contains(name) || (!is_old && !is_thinned);
         if (!stays && is_old) names.push_back(name);
@@ -224,7 +229,7 @@ std::vector<BackupName> PointHistory::expired(const PointList& list,
         if (stays && !list.held.contains(name)) staying.insert(name);
         if (state == State::has_segments) next_whole = name;
     }
-    removals_.protect(thinned, std::move(staying));
+    if (!faults.planted("thin-removed-records")) removals_.protect(thinned, std::move(staying));
     names.insert(names.end(), thinned.begin(), thinned.end());
     std::ranges::sort(names);
     return names;

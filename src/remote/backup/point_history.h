@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "ottla/test_faults.h"
 #include "remote/backup/packs.h"
 #include "remote/backup/part_lists.h"
 #include "remote/backup/removal_history.h"
@@ -67,13 +68,15 @@ public:
     [[nodiscard]] std::set<std::string> missing(const std::vector<ObjectInfo>& packs) const;
 
     /// A point expires `retention_ms` after the next whole one was written. Before that, all but the latest are
-    /// thinned out, to a distance of about an eighth of their age, as far as RemovalHistory allows. One that
+    /// thinned out, to a distance of about an eighth of their age, as far as RemovalHistory allows. The distance
+    /// stays below a 64th of the retention, because a removed record can stay that much longer. A point that
     /// lacks segments also gives way to the next that lacks only segments.
     /// `now`: when the segments were looked for; later points do not count.
     [[nodiscard]] std::vector<BackupName> expired(const PointList& list,
                                                   const std::set<std::string>& missing,
                                                   int64_t retention_ms,
-                                                  WallTime now) const;
+                                                  WallTime now,
+                                                  TestFaults faults = {}) const;
 
 private:
     struct Span {

@@ -111,14 +111,30 @@ public:
 
 TEST_F(PointHistoryTest, ThinsPointsOutAndCoversTheWholeRetention) {
     constexpr int64_t kNow = 48 * kHour;
+    // A record that is removed just after a point stays until the next one expires.
+    constexpr int64_t kMaxDistance = 18 * kHour / 60;
     for (int64_t time = 0; time <= kNow; time += 30'000) add(time, 24 * kHour);
-    EXPECT_LT(list.points.size(), 200U);
+    EXPECT_LT(list.points.size(), 240U);
     int64_t before = list.points.begin()->first.time.value();
-    EXPECT_TRUE(20 * kHour < before && before <= 24 * kHour) << before;
+    EXPECT_TRUE((24 * kHour) - kMaxDistance <= before && before <= 24 * kHour) << before;
     for (const auto& [name, size] : list.points) {
-        EXPECT_LE(name.time.value() - before, 30'000 + ((kNow - before) / 8));
+        EXPECT_LE(name.time.value() - before, 30'000 + std::min((kNow - before) / 8, kMaxDistance));
         before = name.time.value();
     }
+}
+
+TEST(PartLists, VisitsNoOffsetsTwiceAlthoughListsRepeatEachOther) {
+    constexpr int32_t kLevels = 20;
+    PartLists lists;
+    const auto part = [](int32_t level, int64_t end) {
+        return TailPart{{.key = std::to_string(level), .end = Offset{end}}, level};
+    };
+    for (int32_t level = 1; level <= kLevels; ++level)
+        lists.add(std::to_string(level), {part(level - 1, 1), part(level - 1, 2)});
+    int visits = 0;
+    lists.walk(part(kLevels, 2), Offset{0},
+               [&visits](const TailPart&, PartLists::State) { ++visits; });
+    EXPECT_LE(visits, 1 + (2 * kLevels));
 }
 
 TEST_F(PointHistoryTest, KeepsHeldPointsAndTheNewestWholeOne) {

@@ -71,7 +71,7 @@ TEST_F(RemovalHistoryTest, TheLastPointBeforeARemovalStaysForExactlyTheRetention
         if (age < kPointsPerDay - 1) ASSERT_TRUE(list.points.contains(before_mistake)) << age;
     }
     EXPECT_FALSE(has_point_with(0, 1));
-    EXPECT_LT(points.size(), 200U);
+    EXPECT_LT(points.size(), 240U);
 }
 
 TEST_F(RemovalHistoryTest, RoutineRemovalsAreThinnedWithoutLosingARecord) {
