@@ -1,20 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a restore gives up is a finding, later records come back, and one topic returns to a running cluster."""
 
+import contextlib
 import pathlib
 import re
 import shutil
 import tempfile
 import unittest
 
-from continuous_backup_test import KEYED, SMALL, TOPICS, call, lines
+from continuous_backup_test import KEYED, SMALL, TOPICS, Transaction, call, lines
 from fake_clock import with_clock
 from harness import Broker, cli
 from local_cluster import ask, states, wait_until
+from messages import Connection, error_codes
 from mirrors import Procedure, do
 from restore_case import RestoreCase, numbers
 from tiered import (
+    LOCAL_START,
+    LOG_END,
     LOG_START,
+    TIERED,
     consume,
     create,
     doctor,
@@ -32,11 +37,23 @@ MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/RESTORE.md"
 NO_UPLOADS = "remote.log.manager.copy.max.bytes.per.second=1"
 
 
-def commit(target, group, topic, position):
+def commit(target, group, topic, position, leader_epoch=-1):
     """As a consumer that assigns its partitions itself."""
     call(target, "FindCoordinator", 1, {"key": group, "key_type": 0})
-    topics = [{"name": topic, "partitions": [{"partition_index": 0, "committed_offset": position}]}]
+    partition = {"partition_index": 0, "committed_offset": position, "committed_leader_epoch": leader_epoch}
+    topics = [{"name": topic, "partitions": [partition]}]
     call(target, "OffsetCommit", 8, {"group_id": group, "generation_id_or_member_epoch": -1, "topics": topics})
+
+
+def reset_as_java_admin(node, group, offsets):
+    topics = [
+        {"name": topic, "partitions": [{"partition_index": 0, "committed_offset": position}]}
+        for topic, position in offsets.items()
+    ]
+    request = {"group_id": group, "generation_id_or_member_epoch": -1, "topics": topics}
+    with contextlib.closing(Connection(node.port)) as connection:
+        connection.client_id = "adminclient-1"
+        assert error_codes(connection.call("OffsetCommit", 8, request)) == {0}
 
 
 def positions(target, group):
@@ -86,27 +103,53 @@ class Behind(RestoreCase):
         node = Broker(*self.settings, SMALL)
         clock = with_clock(self, node)
         self.enterContext(node)
+        many = [f"busy-{number:03}-{'x' * 100}" for number in range(110)]
         for topic in ("input", "output"):
             create(node, topic, [])
         produce(node, "input", numbers(0, 100))
-        for group in ("busy", "idle"):
+        for group in ("busy", "idle", "once", *many):
             commit(node, group, "input", 10)
         wait_for_backup(node, "input", "output", "__consumer_offsets")
         cli(node, "config", "alter", "brokers", "--set", NO_UPLOADS)
         stall(node, "output")
-        commit(node, "busy", "input", 50)
-        self.assertNotIn("warning", self.wait_for_finding(node, "1 group(s) are held back"))
+        for group in ("busy", *many):
+            commit(node, group, "input", 50)
+        Transaction(node, "once").write("output", "lost").commit_offset("once", "input", 50).end(True)
+        self.assertNotIn("may skip", self.wait_for_finding(node, "112 group(s) are held back"))
 
         clock.set(3 * 3600)
         self.wait_for_finding(node, "output (3 h 0 min")
         commit(node, "busy", "input", 60)
-        self.wait_for_finding(node, "1 group(s) are held back")
+        self.wait_for_finding(node, "1 group(s) are held back, and repeat")
         wait_until(lambda: "output (3 h 0 min" in doctor(node))
         self.assertEqual(states(node)["backup"], "weak")
         wait_until(lambda: "input" not in points(node)[-1]["findings"])
         errors = self.come_back(node)
-        self.assertRegex(errors, r"warning: 1 group\(s\) may skip input.* bound .*: busy\n")
-        self.assertEqual([positions(node, group)["input"] for group in ("busy", "idle")], [50, 10])
+        named = ", ".join(re.findall(r"warning: 111 group\(s\) may skip input.* bound .*: (.*)", errors))
+        self.assertEqual(named.split(", "), ["busy", *many])
+        self.assertRegex(errors, r"warning: 1 group\(s\) .* because they commit in transactions: once \(3 h 0 min")
+        self.assertEqual([positions(node, group)["input"] for group in ("busy", "idle", "once")], [50, 10, 10])
+
+    def test_records_that_are_known_to_be_missing_are_named_however_new_they_are(self):
+        node = self.broker(SMALL)
+        for topic in ("idle", "large", "waiting", "open"):
+            create(node, topic, [])
+            produce(node, topic, ["first"])
+        commit(node, "reader", "open", 1)
+        wait_for_backup(node, "idle", "large", "waiting", "open", "__consumer_offsets")
+        # The backup ends before this transaction, and only the group shows that the log goes on.
+        Transaction(node, "other").write("open", "undecided")
+        produce(node, "open", ["second"])
+        commit(node, "reader", "open", 3)
+        cli(node, "config", "alter", "brokers", "--set", NO_UPLOADS)
+        stall(node, "large")
+        # With this interval, no backup counts as behind within five minutes.
+        options = ("--override", "ottla.backup.interval.ms=20000")
+        self.wait_for_finding(node, "large (", *options)
+        produce(node, "waiting", ["second"])
+        errors = self.wait_for_finding(node, "the backup of 3 topic(s) lacks records", *options)
+        self.assertEqual(sorted(re.findall(r"(\w+) \(\d+ s, since", errors)), ["large", "open", "reader", "waiting"])
+        self.assertIn("lagging: ", points(node, *options)[-1]["findings"])
 
     def test_every_group_waits_for_its_output_but_resets_and_deletions_stay(self):
         node = self.broker(SMALL)
@@ -114,8 +157,9 @@ class Behind(RestoreCase):
             create(node, topic, [])
         for topic in ("input", "trimmed"):
             produce(node, topic, numbers(0, 100))
-        for group in ("assigned", "back", "deleted"):
+        for group in ("assigned", "back", "deleted", "skipped", "by-admin"):
             commit(node, group, "input", 20)
+        commit(node, "epochs", "input", 20, leader_epoch=0)
         commit(node, "trimming", "trimmed", 20)
         for group in ("member", "forward"):
             consume(node, "input", "--group", group, "--max-messages", "20")
@@ -134,18 +178,24 @@ class Behind(RestoreCase):
         consume(node, "input", "--group", "member")
         do(node, f"{share} 10")
         do(node, "group reset-offsets back --topic input --to-offset 5 --execute")
-        do(node, "group reset-offsets forward --topic input --to-offset 70 --execute")
+        for group in ("forward", "skipped"):
+            do(node, f"group reset-offsets {group} --topic input --to-offset 70 --execute")
+        for group in ("by-admin", "seeded"):
+            reset_as_java_admin(node, group, {"input": 70, "trimmed": 80})
+        commit(node, "epochs", "input", 70)
         do(node, "group delete deleted")
         wait_for_backup(node, "__consumer_offsets", "__share_group_state", may_hold_back=True)
         wait_until(lambda: report_of(restore(node, "--dry-run"))["trimmed", 0]["start_offset"] == 50)
 
-        expected = {"assigned": 20, "member": 20, "new": 0, "back": 5, "forward": 70, "deleted": None}
+        expected = {"assigned": 20, "member": 20, "new": 0, "back": 5, "deleted": None}
+        reset = ["by-admin", "epochs", "forward", "seeded", "skipped"]
+        expected |= dict.fromkeys(reset, 70)
         errors = self.come_back(node)
-        self.assertIn("were reset just before the point: forward\n", errors)
+        self.assertIn(f"were reset just before the point: {', '.join(reset)}\n", errors)
         self.assertIn("have no earlier offset: new\n", errors)
         self.assertRegex(errors, r"held back, and repeat their last input: .*assigned \(")
         self.assertEqual({group: positions(node, group).get("input") for group in expected}, expected)
-        self.assertEqual(positions(node, "trimming"), {"trimmed": 50})
+        self.assertEqual([positions(node, group)["trimmed"] for group in ("trimming", "seeded")], [50, 80])
         self.assertEqual(do(node, f"{share} 10").split(), numbers(100, 110))
 
 
@@ -286,9 +336,13 @@ class OneTopic(RestoreCase):
             ("--list --topic x", 1),
         ):
             self.assertEqual(restore(drill, *options.split(), check=False).returncode, code, options)
+        stored = {path: path.stat().st_mtime_ns for path in self.store.rglob("*")}
         self.assertNotIn(b"warning", restore(drill, "--rehearse", "--topic", "small").stderr)
         topics = [row["topic"] for row in ask(self.enterContext(drill), "topic", "list")]
         self.assertEqual((topics, consume(drill, "small")), (["__remote_log_metadata", "small"], ["<small>"]))
+        produce(drill, "small", ["new"])
+        drill.stop()
+        self.assertEqual({path: path.stat().st_mtime_ns for path in self.store.rglob("*")}, stored)
 
     def test_the_manual_keeps_records_that_are_past_their_retention(self):
         live = self.broker("log.retention.check.interval.ms=3600000", "log.initial.task.delay.ms=3600000")
@@ -307,6 +361,35 @@ class OneTopic(RestoreCase):
             procedure.run(step)
         settings = {row["setting"]: row["value"] for row in ask(live, "config", "describe", "topic", "orders")}
         self.assertEqual((settings["retention.ms"], consume(live, "orders")), ("-1", numbers(0, 100)))
+
+    def test_the_manual_keeps_the_offsets_of_tiered_compacted_and_transactional_topics(self):
+        live = self.broker()
+        kinds = {"tiered": TIERED, "compacted": TOPICS["compacted"], "transactional": []}
+        for topic, settings in kinds.items():
+            create(live, topic, settings)
+        produce(live, "tiered", lines(0, 1500, 1000))
+        produce(live, "compacted", (f"{line}:{line}" for line in lines(0, 100)), *KEYED)
+        for value, committed in (("first", True), ("aborted", False), ("second", True)):
+            Transaction(live, "app").write("transactional", value).end(committed)
+        wait_until(lambda: offset(live, "tiered", LOCAL_START) > 0)
+        for topic in kinds:
+            commit(live, "billing", topic, 2)
+        wait_for_backup(live, *kinds, "__consumer_offsets")
+        expected = {topic: (offset(live, topic, LOG_END), consume(live, topic)) for topic in kinds}
+        expected["transactional"] = (6, ["first", "second"])
+        drill = Broker(*self.settings, "cluster.id=drill")
+        restore(drill, "--rehearse", "--topic", ",".join(kinds), "--at", self.newest_point(live))
+        self.enterContext(drill)
+        for topic in kinds:
+            values = {"LIVE": live.address, "DRILL": drill.address, "FACTOR": 1, "orders": topic}
+            values["topics.include=orders"] = f"topics.include={topic}"
+            procedure = Procedure("Bring one topic back", MANUAL, **values)
+            for step in (3, 4):
+                procedure.run(step)
+            self.assertTrue((offset(live, topic, LOG_END), consume(live, topic)) == expected[topic], topic)
+        self.assertEqual(positions(live, "billing"), dict.fromkeys(kinds, 2))
+        drill.kill()
+        wait_for_backup(live, *kinds)
 
     def test_the_manual_brings_one_topic_back_into_a_running_cluster(self):
         live = self.enterContext(three_nodes(base=self.settings))

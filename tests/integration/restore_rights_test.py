@@ -2,9 +2,13 @@
 """A restore of an earlier point keeps the newest rights, and names each exception."""
 
 import itertools
+import json
+import pathlib
+import re
 import unittest
 
-from harness import Broker, cli
+from free_ports import free_port
+from harness import OTTLA, Broker, cli, run
 from local_cluster import ask, wait_until
 from mirrors import do
 from restore_case import RestoreCase
@@ -21,7 +25,7 @@ def users(target):
     return {row["user"]: row["iterations"] for row in ask(target, "user", "list")}
 
 
-class Rights(RestoreCase):
+class RightsCase(RestoreCase):
     def setUp(self):
         super().setUp()
         self.settings += ["ottla.backup.key=key", AUTHORIZER, "super.users=User:ANONYMOUS"]
@@ -34,6 +38,8 @@ class Rights(RestoreCase):
         wait_for_backup(node, topic)
         return self.newest_point(node)
 
+
+class Rights(RightsCase):
     def started(self):
         node = self.broker()
         for topic in ("orders", "gone"):
@@ -125,6 +131,35 @@ class Rights(RestoreCase):
             [["alice"], ["alice", "bob"], ["alice", "bob", "eve"], ["bob"]],
         )
 
+    def test_no_topic_that_had_an_acl_comes_back_open_without_a_warning(self):
+        node = self.broker("allow.everyone.if.no.acl.found=true")
+        for topic in ("pay-old", "pay-live", "tidy", "public"):
+            create(node, topic, [])
+        do(node, "acl allow alice read topic:pay-* topic:tidy topic:brief-*")
+        self.saved_point(node)
+        do(node, "acl remove --user alice topic:tidy --widen-access")
+        at = ("--at", self.saved_point(node), "--reattach")
+        for topic in ("brief-one", "brief-two"):
+            create(node, topic, [])
+            produce(node, topic, ["secret"])
+        wait_for_backup(node, "brief-one", "brief-two")
+        do(node, "topic delete pay-old tidy brief-one")
+        self.saved_point(node)
+        do(node, "acl remove --user alice --widen-access")
+        do(node, "acl allow bob read topic:late")
+        create(node, "late", [])
+        produce(node, "late", ["secret"])
+        wait_for_backup(node, "late")
+
+        def opened(errors):
+            return re.findall(r"warning: topic (\S+) once had an ACL", errors)
+
+        self.assertEqual(opened(self.dry_run(node, *at, "--point-rights")), ["late", "tidy"])
+        errors = self.come_back(node, *at)
+        self.assertEqual(opened(errors), ["brief-two", "pay-live", "tidy"])
+        self.assertEqual(errors.count("so it keeps one that was removed later: allow User:alice"), 2)
+        self.assertEqual(acls(node), ["User:alice brief-one", "User:alice pay-old", "User:bob late"])
+
     def test_a_held_point_keeps_its_rights_against_stale_metadata(self):
         node, point = self.started()
         self.copy_disk(node)
@@ -172,6 +207,84 @@ class Rights(RestoreCase):
         late.start()
         expected = [acl for acl in acls(live) if "user-2" not in acl]
         wait_until(lambda: [(users(node), acls(node)) for node in drill.nodes] == [({"bob": 5000}, expected)] * 3)
+
+
+class Tokens(RightsCase):
+    def setUp(self):
+        super().setUp()
+        self.node = Broker(*self.settings)
+        self.address = f"127.0.0.1:{free_port()}"
+        self.node.overrides += [
+            f"listeners=PLAINTEXT://{self.node.address},SASL_PLAINTEXT://{self.address}",
+            "sasl.enabled.mechanisms=SCRAM-SHA-256",
+            "delegation.token.secret.key=master",
+        ]
+        self.enterContext(self.node)
+        do(self.node, "user set alice", "password\n")
+        self.tokens = {}
+
+    def run_as(self, name, password, option, *words):
+        file = pathlib.Path(self.node.directory, "client.properties")
+        module = "org.apache.kafka.common.security.scram.ScramLoginModule"
+        file.write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+            f'sasl.jaas.config={module} required username="{name}" password="{password}"{option};\n'
+        )
+        options = ("--bootstrap-server", self.address, "--command-config", str(file), "--output", "json")
+        return run(OTTLA, *words, *options, check=False)
+
+    def token(self, *words):
+        done = self.run_as("alice", "password", "", "token", *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return json.loads(done.stdout)
+
+    def create_tokens(self, *names):
+        for name in names:
+            [self.tokens[name]] = self.token("create")
+
+    def accepted(self):
+        def logs_in(token):
+            return self.run_as(token["id"], token["hmac"], " tokenauth=true", "topic", "list").returncode == 0
+
+        return [name for name, token in self.tokens.items() if logs_in(token)]
+
+    def change_tokens(self):
+        self.token("expire", self.tokens["revoked"]["id"])
+        self.create_tokens("new")
+        self.token("expire", self.tokens["expired"]["id"], "--period-ms", "1")
+        wait_until(lambda: self.accepted() == ["kept", "new"])
+
+    def assert_names(self, errors, start, changes):
+        found = re.findall(rf"warning: {start} delegation token (\S+) of User:alice (.*)", errors)
+        self.assertEqual(dict(found), {self.tokens[name]["id"]: change for name, change in changes.items()})
+
+    def test_an_earlier_point_gets_the_newest_tokens_unless_the_option_says_otherwise(self):
+        self.create_tokens("kept", "revoked", "expired")
+        at = ("--at", self.saved_point(self.node))
+        self.change_tokens()
+        self.saved_point(self.node)
+        changes = {"revoked": "was removed", "expired": "has another expiry", "new": "was added"}
+        self.assert_names(self.come_back(self.node, *at), "after the point,", changes)
+        self.assertEqual(self.accepted(), ["kept", "new"])
+        errors = self.come_back(self.node, *at, "--point-rights")
+        self.assert_names(errors, "--point-rights was given, so the restore ignores that later", changes)
+        self.assertEqual(self.accepted(), ["kept", "revoked", "expired"])
+
+    def test_a_held_point_keeps_its_tokens_against_stale_metadata(self):
+        create(self.node, "orders", [])
+        self.create_tokens("kept", "revoked", "expired")
+        self.copy_disk(self.node)
+        self.change_tokens()
+        produce(self.node, "orders", ["lost"])
+        wait_for_backup(self.node, "orders")
+        self.saved_point(self.node)
+        held = self.start_from_old_disk(self.node)
+        self.assertEqual(self.accepted(), ["kept", "revoked", "expired"])
+        self.saved_point(self.node)
+        errors = self.come_back(self.node, "--at", held, "--accept-loss")
+        changes = {"revoked": "was added", "expired": "has another expiry", "new": "was removed"}
+        self.assert_names(errors, "the metadata after a held point may be stale, .* later", changes)
+        self.assertEqual(self.accepted(), ["kept", "new"])
 
 
 if __name__ == "__main__":

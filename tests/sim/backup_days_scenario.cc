@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scenario `backup-days`: a cluster keeps its backup for two days, with the default retention and with thinning.
 // All clocks jump a few minutes after each step of the work, except while something is checked. Two pipelines turn
-// orders into invoices, one of them in transactions. The operator makes mistakes, and the store serves a broker badly.
+// orders into invoices, one of them in transactions. The operator makes mistakes, and the store serves a broker badly
+// or has a low quota.
 //
-// Invariants: a restore names each record that it lacks beyond the normal lag, and each group that skips input, and a
-// healthy backup has no such finding. A record stays in some point for the retention after its removal, and then
-// leaves the store. A point that was thinned can still be downloaded.
+// Invariants: a restore names each record that it lacks, except those of the last rounds and those that a silent leader
+// did not yet have to confirm. It names each group that skips input, and a healthy backup has no such finding. A record
+// stays in some point for the retention after its removal, and then leaves the store. A thinned point can still be downloaded.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -38,6 +39,7 @@ constexpr Duration kDaysRetention = 24h;
 constexpr Duration kClockJump = 6min;
 /// Longer than the rounds of the backup, the retention and the collector together.
 constexpr Duration kDaysSettleTime = 20s;
+constexpr const char* kQuotaSetting = "remote.log.manager.copy.max.bytes.per.second";
 constexpr std::array kLastingTopics = {"orders", "invoices", "receipts", "table", "archive"};
 
 struct Pipeline {
@@ -231,9 +233,10 @@ private:
     void serve_badly() {
         wait(5s);
         const std::string host = fmt::format("node-{}", random.between(1, nodes.size()));
-        const uint64_t fault = random.below(4);
+        const uint64_t fault = random.below(5);
         const Duration end = world.now() + std::chrono::seconds(random.between(10, 45));
         store.services[host] = {.upload_delay = fault == 1 ? 3s : 0s, .is_denied = fault == 2};
+        if (fault == 4) alter("", kQuotaSetting, "1");
         if (fault == 3) store.unreachable_until[host] = end;
         // That is beyond the bound for holding offsets back.
         bool jumps = fault != 0 && random.below(2) == 0;
@@ -244,13 +247,17 @@ private:
         }
         copy.objects = store.objects;
         store.services.clear();
+        if (fault == 4) alter("", kQuotaSetting, "");
+        // A leader that reaches the store says so when it has a backlog.
+        const int64_t max_unnamed_ms =
+            fault == 0 || fault == 4 ? 5'000 : remote::max_normal_lag_ms(settings_);
         const Result<RestorePlan> plan = start_drill({});
         if (!plan) return violate("liveness: a restore stops: " + plan.error().detail);
         wait(5s);
         std::map<std::string, Log> restored;
         for (const char* const topic : kLastingTopics) {
             restored[topic] = read_restored(topic);
-            check_records(*plan, topic, restored[topic]);
+            check_records(*plan, topic, restored[topic], max_unnamed_ms);
             if (fault == 0 && has_finding(*plan, Finding::Kind::behind, topic))
                 violate(fmt::format("findings: the healthy backup of {} counts as behind", topic));
         }
@@ -262,7 +269,10 @@ private:
         drill.kill();
         wait(kDaysSettleTime);
     }
-    void check_records(const RestorePlan& plan, const std::string& topic, const Log& restored) {
+    void check_records(const RestorePlan& plan,
+                       const std::string& topic,
+                       const Log& restored,
+                       int64_t max_unnamed_ms) {
         const app::restore::RestoredPartition* const partition =
             plan.find(plan.image.topic(topic), 0);
         for (const auto& [offset, record] : written_[topic]) {
@@ -270,12 +280,11 @@ private:
             if (found != restored.end() && found->second == record.first) continue;
             const WallTime time = record.second;
             const auto names_it = [&](const Finding& one) {
-                return one.kind == Finding::Kind::behind && one.subject == topic &&
-                       one.since <= time;
+                return (one.kind == Finding::Kind::behind || one.kind == Finding::Kind::lagging) &&
+                       one.subject == topic && one.since <= time;
             };
-            const bool is_recent =
-                time >= partition->as_of() &&
-                plan.point.time.value() - time.value() <= remote::max_normal_lag_ms(settings_);
+            const bool is_recent = time >= partition->as_of() &&
+                                   plan.point.time.value() - time.value() <= max_unnamed_ms;
             if (found != restored.end() ||
                 (!is_recent && std::ranges::none_of(plan.findings, names_it)))
                 violate(fmt::format(
@@ -335,7 +344,7 @@ private:
         after(kDaysRetention - 1min - any_time(random.below(2) == 0 ? 1min : 10h),
               [this, topic, id, before] { undo_mistake(topic, id, before); });
         // Among many larger removals, the point after this one may be thinned.
-        const Duration slack = churn_lag_ == 0 ? Duration() : kDaysRetention / 8;
+        const Duration slack = churn_lag_ == 0 ? Duration() : kDaysRetention / 64;
         if (mistake != 3) after(kDaysRetention + slack, [this, topic] { expect_gone(topic); });
     }
     void undo_mistake(const std::string& topic, remote::PartitionId id, WallTime before) {

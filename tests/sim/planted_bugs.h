@@ -48,6 +48,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"balancer-follows-swings", {"load"}, {"back and forth"}},
     // After one sweep over all logs no file is asked whether its bytes arrived.
     {"believe-sync-all", {"storage", "points"}, {kFileCorrupt}},
+    // The backup holds no group's offsets back.
+    {"commit-before-output", {"backup-days"}, {"skips order"}},
     // An offset commit counts whatever generation the member is in.
     {"commit-old-generation",
      {"quorum-groups", "quorum-streams", "groups"},
@@ -116,6 +118,8 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"free-journal-before-names", {"storage", "points"}, {kFileCorrupt}},
     // A successor needs only the committed records.
     {"hand-over-committed-only", {"handover"}, {kPlannedLoss}},
+    // A leader whose uploads wait for the quota does not report that its backup lacks records.
+    {"hide-backlog", {"backup-days"}, {"is lost without a finding"}},
     // A leader holds back acks=1 until a controller ends its handover. Only tests/sim/search has one that never does.
     {"hold-outlasts-controller", {}, {}},
     // A record whose lock expires becomes available whatever its delivery count.
@@ -250,6 +254,10 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"tell-before-committed",
      {"quorum-groups", "quorum-share", "groups"},
      {"after its acknowledgement", "and now the group has read"}},
+    // Restore points are thinned by their time alone.
+    {"thin-removed-records",
+     {"backup-days"},
+     {"has left the backup early", "no point has all records"}},
     // Replay leaves bytes alone that are there already, though only in the page cache.
     {"trust-bytes-in-cache", {"storage", "points"}, {kFileCorrupt}},
     // A start does not write a direct write of the newest group again, though only the page cache may have it.

@@ -166,7 +166,8 @@ Result<Buffer> PositionRewriter::rewrite_all(const Buffer& batches,
 
 Result<Buffer> PositionRewriter::rewrite(const BatchView& batch, bool is_later) {
     using Verdict = HeldPositions::Verdict;
-    const HeldPositions::Place place{is_later, batch.is_transactional(), batch.max_timestamp()};
+    const HeldPositions::Place place{is_later, batch.is_transactional(), batch.max_timestamp(),
+                                     batch.base_offset()};
     TRY(const auto plain, codecs_.records_of(batch, kMaxStoredBatchBytes));
     BatchBuilder builder(
         codecs_, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});

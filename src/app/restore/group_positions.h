@@ -3,9 +3,7 @@
 // restored log move to its start or end, or consumers could skip records. Members are dropped, so that no group waits for them.
 #pragma once
 
-#include <map>
 #include <optional>
-#include <string>
 
 #include "app/restore/held_positions.h"
 #include "app/restore/restore_plan.h"
@@ -27,9 +25,7 @@ public:
     Result<Buffer> rewrite(const BatchView& batch, bool is_later);
     /// The same for all of these batches, or only for those from `later_from` on.
     Result<Buffer> rewrite_all(const Buffer& batches, std::optional<Offset> later_from);
-    [[nodiscard]] const std::map<std::string, remote::GroupEvidence>& groups() const {
-        return held_.groups();
-    }
+    [[nodiscard]] const HeldPositions& held() const { return held_; }
 
 private:
     const RestorePlan& plan_;

@@ -36,6 +36,17 @@ HeldPositions::Verdict HeldPositions::judge(const Place& place,
     return Verdict::take_at_log_start;
 }
 
+/// A coordinator begins the batch of a tool's reset with a tombstone of its first offset.
+bool HeldPositions::is_marked_as_reset(const Place& place, const Key& key) {
+    const std::optional<Deletion> deletion = std::exchange(deletion_, std::nullopt);
+    if (deletion && deletion->key == key && deletion->batch == place.base_offset) {
+        marked_reset_.emplace(std::get<0>(key), place.base_offset);
+        if (deletion->position) positions_.emplace(key, *deletion->position);
+    }
+    return marked_reset_ && marked_reset_->second == place.base_offset &&
+           marked_reset_->first == std::get<0>(key);
+}
+
 template <class RecordKey, class Value>
 Result<HeldPositions::Verdict> HeldPositions::on_commit(const Place& place,
                                                         const Buffer& key,
@@ -44,18 +55,34 @@ Result<HeldPositions::Verdict> HeldPositions::on_commit(const Place& place,
     const auto members = members_.find(name.group);
     const Key id{std::move(name.group), std::move(name.topic), name.partition};
     if (!value) {
-        positions_.erase(id);
+        const auto deleted = positions_.extract(id);
+        deletion_ = {id, place.base_offset,
+                     deleted ? std::optional(deleted.mapped()) : std::nullopt};
         return Verdict::take;
     }
     TRY(const auto commit, protocol::decode_record_value<Value>(*value));
-    // A tool commits for a group without members, and with no leader epoch. So does a consumer that
-    // assigns its partitions itself, but its group has never had members, and it does not go back.
+    const bool is_marked = is_marked_as_reset(place, id);
+    // Other tools commit for a group without members, and with no leader epoch. So may a consumer that assigns
+    // its partitions itself, but its group has never had members or leader epochs, and it does not go back.
     const auto known = positions_.find(id);
-    bool is_reset = known != positions_.end() && commit.value.offset < known->second.latest;
-    if constexpr (requires { commit.value.leader_epoch; })
-        is_reset = is_reset || (members != members_.end() && commit.value.leader_epoch < 0);
-    if (members != members_.end() && !members->second.empty()) is_reset = false;
-    return judge(place, id, commit.value.offset, is_reset);
+    const bool is_known = known != positions_.end();
+    bool is_reset = is_known && commit.value.offset < known->second.latest;
+    bool has_leader_epoch = false;
+    if constexpr (requires { commit.value.leader_epoch; }) {
+        has_leader_epoch = commit.value.leader_epoch >= 0;
+        if (members != members_.end() || (is_known && known->second.has_leader_epoch))
+            is_reset = is_reset || !has_leader_epoch;
+    }
+    const bool has_members = members != members_.end() && !members->second.empty();
+    is_reset = is_marked || (is_reset && !has_members);
+    if (place.is_later && !is_reset) {
+        Commit& highest = highest_commits_[{std::get<1>(id), name.partition}];
+        if (Offset{commit.value.offset} > highest.offset)
+            highest = {Offset{commit.value.offset}, place.time};
+    }
+    const Verdict verdict = judge(place, id, commit.value.offset, is_reset);
+    positions_.at(id).has_leader_epoch = has_leader_epoch;
+    return verdict;
 }
 
 template <class RecordKey>
@@ -82,6 +109,15 @@ Result<HeldPositions::Verdict> HeldPositions::on_group_record(const Place& place
         TRY_STATUS(on_member<ConsumerGroupMemberMetadataKey>(key, value.has_value()));
     if (type == StreamsGroupMemberMetadataKey::kRecordType)
         TRY_STATUS(on_member<StreamsGroupMemberMetadataKey>(key, value.has_value()));
+    // Compaction leaves only these records of the members that have left.
+    if (type == protocol::ConsumerGroupMetadataKey::kRecordType && value) {
+        TRY(const auto name, protocol::decode_record_key<protocol::ConsumerGroupMetadataKey>(key));
+        members_.try_emplace(name.group_id);
+    }
+    if (type == protocol::StreamsGroupMetadataKey::kRecordType && value) {
+        TRY(const auto name, protocol::decode_record_key<protocol::StreamsGroupMetadataKey>(key));
+        members_.try_emplace(name.group_id);
+    }
     if (type != protocol::GroupMetadataKey::kRecordType) return Verdict::take;
     TRY(const auto name, protocol::decode_record_key<protocol::GroupMetadataKey>(key));
     if (const auto known = members_.find(name.group); known != members_.end())
@@ -116,7 +152,8 @@ Result<HeldPositions::Verdict> HeldPositions::on_share_state(const Place& place,
     }
     if (known == positions_.end()) return Verdict::take;
     // Records can be acknowledged behind a start offset that stays.
-    const bool acknowledges = start == known->second.restored && !state.value.state_batches.empty();
+    const bool acknowledges =
+        start == known->second.restored && start < INT64_MAX && !state.value.state_batches.empty();
     const Verdict verdict = judge(place, id, acknowledges ? start + 1 : start, false);
     if (acknowledges && verdict == Verdict::take) known->second.restored = start;
     return verdict;

@@ -28,6 +28,11 @@ bool has_batches(const remote::PartitionBackup& backup) {
            backup.records_end() > backup.log_start;
 }
 
+/// Of a leader that runs version 0.6 or later (features/backup/partition_copier.h).
+bool has_backlog(const remote::PartitionBackup& backup) {
+    return backup.tail && backup.written > backup.tail->complete_at;
+}
+
 /// With the default cleanup.policy, which may have been in the brokers' files.
 Settings settings_at(const RestorePlan& plan) {
     RestorePlan copy{.image = plan.image};
@@ -105,6 +110,8 @@ Task<Status> append_links(PointReader& points,
         if (backup->records_end() == partition.end()) {
             if (auto& tail = partition.head.tail)
                 tail->complete_at = std::max(tail->complete_at, remote::complete_at(*backup));
+            if (has_backlog(*backup))
+                partition.head.written = std::max(partition.head.written, backup->written);
             continue;
         }
         RestoredPartition later;
@@ -308,6 +315,8 @@ remote::PartitionEvidence LaterRecords::evidence_of(const RestorePlan& plan,
     if (!partition.stored && !head.tail) evidence.as_of = partition.unsaved_since;
     evidence.is_unfinished = head.tail && evidence.as_of == kNoTimestamp;
     if (evidence.is_unfinished) evidence.as_of = began_at(head);
+    evidence.lacks_records =
+        partition.was_read_further || (has_backlog(head) && plan.is_confirmed(partition));
     if (plan.is_confirmed(partition) || evidence.is_unfinished) {
         evidence.expected = plan.point.time;
     } else if (head.tail) {
@@ -327,8 +336,10 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
                                                        Attach attach,
                                                        const Settings& settings) const {
     const Settings old = settings_at(plan);
-    const int64_t max_lag_ms = remote::max_normal_lag_ms(
-        metadata::with_dynamic(settings, plan.image.config(metadata::ResourceType::broker, "")));
+    const Settings own_settings =
+        metadata::with_dynamic(settings, plan.image.config(metadata::ResourceType::broker, ""));
+    const int64_t max_lag_ms = remote::max_normal_lag_ms(own_settings);
+    const WallTime confirmation_due = remote::last_due_confirmation(own_settings, plan.point.time);
     std::vector<remote::BackupFinding> findings;
     const auto judge_one = [&](remote::PartitionEvidence& evidence,
                                const remote::PartitionBackup* own = nullptr) {
@@ -345,6 +356,7 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
     for (const RestoredPartition& partition : plan.partitions) {
         remote::PartitionEvidence evidence = evidence_of(
             plan, partition, remote::coverage_of(plan.image, old, partition.name.topic), attach);
+        if (plan.is_confirmed(partition)) evidence.confirmation_due = confirmation_due;
         judge_one(evidence, partition.stored.get());
         for (const auto& [from, end] : partition.gaps)
             findings.push_back(

@@ -12,6 +12,7 @@
 #include "app/restore/rights.h"
 #include "base/iso_time.h"
 #include "base/printable.h"
+#include "ottla/fan_out.h"
 #include "remote/backup/metadata_changes.h"
 #include "remote/backup/saved_metadata.h"
 #include "security/sealed_box.h"
@@ -111,6 +112,13 @@ Task<Status> warn_of_untaken_rights(RestoreContext& context,
     co_return Status();
 }
 
+template <class Note>
+Task<Status> read_and_note(PointReader& points, ListedPoint listed, Note note) {
+    CO_TRY(const ReadPoint point, co_await points.read_outline(std::move(listed)));
+    note(point);
+    co_return Status();
+}
+
 }  // namespace
 
 Task<Status> take_newest_rights(RestoreContext& context,
@@ -131,7 +139,8 @@ Task<Status> take_newest_rights(RestoreContext& context,
                    .serial = source.point.serial,
                    .lost_secrets = source.lost_secrets,
                    .are_of_point = keeps_own};
-    const RightsChanges changes = rights_changes(plan.image, source.image);
+    const metadata::MetadataImage newest = source.image;
+    const RightsChanges changes = rights_changes(plan.image, newest);
     if (!changes.texts.empty())
         context.inform(fmt::format(
             "the users, tokens and ACLs are those of {}; --point-rights takes the point's", time));
@@ -153,10 +162,37 @@ Task<Status> take_newest_rights(RestoreContext& context,
     if (last)
         CO_TRY_STATUS(
             co_await warn_of_untaken_rights(context, points, plan, std::move(password), why));
-    const RightsChanges added =
-        added_topic_rights(plan.image, plan.added_topics, source.image, !last);
+    const RightsChanges added = added_topic_rights(plan.image, plan.added_topics, newest, !last);
     for (const std::string& text : added.texts) context.warn(printable(text, kMaxRightsLine));
-    co_return apply_rights(plan, added);
+    CO_TRY_STATUS(apply_rights(plan, added));
+    const RightsChanges closing =
+        closing_rights(plan.image, plan.rights.point, plan.added_topics, newest, !last);
+    for (const std::string& text : closing.texts) context.warn(printable(text, kMaxRightsLine));
+    co_return apply_rights(plan, closing);
+}
+
+Task<Status> warn_of_open_topics(RestoreContext& context,
+                                 PointReader& points,
+                                 const RestorePlan& plan) {
+    constexpr size_t kParallelPoints = 4;
+    std::set<Uuid> once_closed;
+    std::set<std::string> metadata_keys;
+    const auto note = [&](const ReadPoint& point) {
+        if (point.plan && metadata_keys.insert(point.plan->metadata_key).second)
+            once_closed.merge(topics_with_acls(point.plan->image));
+    };
+    auto read = [&](size_t i) { return read_and_note(points, points.points()[i], note); };
+    CO_TRY_STATUS(
+        co_await fan_out(points.runtime(), points.points().size(), kParallelPoints, read));
+    const std::set<Uuid> closed = topics_with_acls(plan.image);
+    for (const auto& [name, topic] : plan.image.topics) {
+        if (once_closed.contains(topic->id) && !closed.contains(topic->id))
+            context.warn(
+                fmt::format("topic {} once had an ACL, but comes back without any, so "
+                            "allow.everyone.if.no.acl.found opens it to everyone",
+                            name));
+    }
+    co_return Status();
 }
 
 }  // namespace ottla::app::restore

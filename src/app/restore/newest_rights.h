@@ -19,5 +19,10 @@ Task<Status> take_newest_rights(RestoreContext& context,
                                 RestorePlan& plan,
                                 std::string password,
                                 bool keeps_own);
+/// After that, for a node with allow.everyone.if.no.acl.found. It names each topic that has an ACL in any
+/// point, and none in the plan.
+Task<Status> warn_of_open_topics(RestoreContext& context,
+                                 PointReader& points,
+                                 const RestorePlan& plan);
 
 }  // namespace ottla::app::restore

@@ -7,6 +7,7 @@
 
 #include "base/coordinator_topics.h"
 #include "base/printable.h"
+#include "controller/topic_names.h"
 #include "metadata/extensions.h"
 #include "ottla/fan_out.h"
 #include "remote/backup/saved_metadata.h"
@@ -21,6 +22,21 @@ Status note_if_damage(std::string& damage, const Status& outcome) {
     if (outcome || !remote::is_damage(outcome.error())) return outcome;
     if (damage.empty()) damage = outcome.error().detail;
     return {};
+}
+
+/// The restore makes folders of these names, and relies on the rest.
+Status check_topic(const metadata::Topic& topic) {
+    int32_t next = 0;
+    bool is_valid = controller::check_topic_characters(topic.name) && topic.partitions.size() > 0;
+    for (const auto& [index, partition] : topic.partitions) {
+        const std::set<BrokerId> replicas(partition->replicas.begin(), partition->replicas.end());
+        is_valid = is_valid && index.value() == next++ && !replicas.empty() &&
+                   replicas.size() == partition->replicas.size() &&
+                   *replicas.begin() >= BrokerId{0} &&
+                   partition->leader_epoch <= remote::kMaxStoredEpoch;
+    }
+    if (is_valid) return {};
+    return fail(ErrorCode::corrupt, "the metadata has the invalid topic " + in_quotes(topic.name));
 }
 
 std::vector<remote::Extent> extents_with_batches(const RestoredPartition& partition) {
@@ -197,11 +213,16 @@ Task<Result<RestorePlan>> PointReader::read_metadata(remote::Extent stored) {
     CO_TRY(const remote::ClusterHead head, co_await store_.read_cluster_head(object));
     RestorePlan plan;
     metadata::MetadataDelta delta(plan.image);
-    CO_TRY_STATUS(remote::replay_saved_metadata(head.records, delta));
+    if (const Status replayed = remote::replay_saved_metadata(head.records, delta); !replayed) {
+        const bool is_newer = replayed.error().code == ErrorCode::unsupported_version;
+        co_return fail(is_newer ? ErrorCode::unsupported_version : ErrorCode::corrupt,
+                       stored.key + ": " + replayed.error().detail);
+    }
     plan.known_topics.insert(head.topics.begin(), head.topics.end());
     for (const auto& [id, time] : purged_) plan.known_topics.insert(id);
     const metadata::MetadataImage all = delta.after();
     for (const auto& [name, topic] : all.topics) {
+        CO_TRY_STATUS(check_topic(*topic));
         if (purged_.contains(topic->id) || !is_selected(all, name))
             CO_TRY_STATUS(delta.replay(protocol::RemoveTopicRecord{topic->id}));
     }
@@ -212,8 +233,7 @@ Task<Result<RestorePlan>> PointReader::read_metadata(remote::Extent stored) {
     plan.sealed_secrets = head.secrets;
     plan.lost_secrets = head.secret_count;
     const metadata::TopicPtr events = plan.image.topic(remote::kMetadataTopic);
-    if (!events || events->partitions.size() == 0)
-        co_return fail(ErrorCode::corrupt, "the backup lacks __remote_log_metadata");
+    if (!events) co_return fail(ErrorCode::corrupt, "the backup lacks __remote_log_metadata");
     co_return plan;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <ranges>
 #include <set>
@@ -15,6 +16,7 @@
 #include "app/restore/newest_rights.h"
 #include "base/iso_time.h"
 #include "base/printable.h"
+#include "base/settings/access.h"
 #include "base/settings/object_store.h"
 #include "config/internal_topic_names.h"
 #include "metadata/extensions.h"
@@ -120,13 +122,16 @@ public:
         CO_TRY_STATUS(co_await take_newest_rights(
             context_, points_, plan, settings.find(setting::kOttlaBackupKey).value_or(""),
             choice_.has_point_rights));
+        if (settings.flag(setting::kAllowEveryoneIfNoAclFound))
+            CO_TRY_STATUS(co_await warn_of_open_topics(context_, points_, plan));
         CO_TRY_STATUS(keep_retention(plan));
         CO_TRY_STATUS(keep_continuous_backup(plan));
         CO_TRY_STATUS(co_await note_unsaved_partitions(plan));
-        plan.findings = later_.judge(plan, attaches(), settings);
         warn_of_later_partitions(plan);
         CO_TRY_STATUS(co_await read_share_states(plan));
         CO_TRY_STATUS(co_await judge_groups(plan));
+        std::ranges::move(later_.judge(plan, attaches(), settings),
+                          std::back_inserter(plan.findings));
         CO_TRY_STATUS(note_store(plan));
         co_return plan;
     }
@@ -404,8 +409,16 @@ private:
             return {};
         };
         CO_TRY_STATUS(co_await read_positions(partition, note));
-        for (const auto& [name, group] : positions.groups())
+        for (const auto& [name, group] : positions.held().groups())
             remote::judge_group(name, group, plan.point.time, plan.findings);
+        for (const auto& [name, commit] : positions.held().highest_commits()) {
+            const RestoredPartition* const read =
+                plan.find(plan.image.topic(name.first), name.second);
+            // A client can also commit an offset that its partition has never reached.
+            if (read != nullptr && commit.offset > read->end() && commit.time > read->as_of())
+                plan.partitions[static_cast<size_t>(read - plan.partitions.data())]
+                    .was_read_further = true;
+        }
         co_return Status();
     }
 

@@ -21,8 +21,7 @@ Status RestoreContext::tolerate(std::string_view subject, const Error& error) {
 }
 
 void RestoreContext::report(std::span<const remote::BackupFinding> findings) {
-    constexpr size_t kMaxNames = 100;
-    for (const remote::FindingText& line : remote::describe_findings(findings, kMaxNames))
+    for (const remote::FindingText& line : remote::describe_findings(findings, findings.size()))
         log_.write(line.is_warning ? LogLevel::warning : LogLevel::info, line.text);
 }
 

@@ -41,20 +41,24 @@ public:
         : next_(next), epoch_(epoch), time_(time) {}
 
     /// Leaves out the batches that the log has.
-    Buffer fill(const Buffer& batches) {
+    Result<Buffer> fill(const Buffer& batches) {
         GrowingBuffer out(batches.size());
         for (BatchCursor cursor(batches.span()); cursor.next() == BatchStep::batch;) {
             const BatchView& batch = cursor.batch();
             if (batch.offset_end() <= next_) continue;
             epoch_ = batch.leader_epoch();
             time_ = batch.max_timestamp();
-            out.append(fill_to(batch.base_offset()).span());
+            TRY(const Buffer gap, fill_to(batch.base_offset()));
+            out.append(gap.span());
             out.append(batch.bytes());
             next_ = batch.offset_end();
         }
         return out.take();
     }
-    Buffer fill_to(Offset end) {
+    Result<Buffer> fill_to(Offset end) {
+        constexpr int64_t kMaxGap = int64_t{1} << 40U;
+        if (end > next_ && end - next_ > kMaxGap)
+            return fail(ErrorCode::corrupt, "the backup has offsets that no log can reach");
         GrowingBuffer out;
         while (next_ < end) {
             const auto count = static_cast<int32_t>(std::min<int64_t>(end - next_, INT32_MAX / 2));
@@ -69,6 +73,11 @@ private:
     LeaderEpoch epoch_;
     WallTime time_;
 };
+
+Task<Status> append_to(LogWriter& log, Result<Buffer> batches) {
+    CO_TRY_STATUS(batches);
+    co_return co_await log.append(*std::move(batches));
+}
 
 }  // namespace
 
@@ -157,9 +166,9 @@ Task<Status> LogRestorer::write_tail(RestoredPartition& partition, LogWriter& lo
     const Offset from = log.end().value_or(head.end);
     const auto first = std::ranges::upper_bound(partition.records, from, {}, &remote::Extent::end);
     GapFiller gaps(from, head.tail->last_epoch, head.written);
-    const auto append = [&](const Buffer& batches) { return log.append(gaps.fill(batches)); };
+    const auto append = [&](const Buffer& batches) { return append_to(log, gaps.fill(batches)); };
     CO_TRY_STATUS(co_await download(partition, {first, partition.records.end()}, append));
-    CO_TRY_STATUS(co_await log.append(gaps.fill_to(head.tail->end)));
+    CO_TRY_STATUS(co_await append_to(log, gaps.fill_to(head.tail->end)));
     // So another attempt downloads nothing of it, and retention can delete the old records on their own.
     co_return co_await log.close_segment();
 }

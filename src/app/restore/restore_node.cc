@@ -216,6 +216,10 @@ private:
                    controller::parse_first_users(
                        node_.settings.find(setting::kOttlaFirstUsers).value_or("")));
         }
+        for (const controller::FirstUser& user : plan_.first_users)
+            context_.inform(fmt::format(
+                "the backup brings no user, so the restore creates {} from ottla.first.users",
+                printable(user.name)));
         finish_plan(plan_);
         co_return Status();
     }

@@ -39,6 +39,8 @@ struct RestoredPartition {
     bool is_later_than_requested = false;
     /// Its leader has never backed it up, and it has existed at least since this time.
     WallTime unsaved_since = kNoTimestamp;
+    /// A group has committed an offset behind its end.
+    bool was_read_further = false;
 
     // Of the records after the point (later_records.h).
     /// The point does not have the partition.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "app/restore/hashed_id.h"
@@ -191,6 +192,62 @@ RightsChanges added_topic_rights(const MetadataImage& restored,
             if (!present.insert(acl).second) continue;
             found.records.emplace_back(acl_record_of(acl, id));
             found.texts.push_back("a later topic keeps an ACL that it had: " + to_string(acl));
+        }
+    }
+    return found;
+}
+
+std::set<Uuid> topics_with_acls(const MetadataImage& image) {
+    std::set<std::string_view> prefixes;
+    std::set<Uuid> found;
+    for (const auto& [id, record] : image.acls) {
+        if (record->resource_type != std::to_underlying(security::ResourceType::topic)) continue;
+        if (record->pattern_type == std::to_underlying(security::PatternType::prefixed)) {
+            prefixes.insert(record->resource_name);
+        } else if (record->resource_name == security::kEverything) {
+            prefixes.insert("");
+        } else if (const metadata::TopicPtr topic = image.topic(record->resource_name)) {
+            found.insert(topic->id);
+        }
+    }
+    for (const std::string_view prefix : prefixes) {
+        for (auto at = image.topics.lower_bound(std::string(prefix));
+             at != image.topics.end() && at->first.starts_with(prefix); ++at)
+            found.insert(at->second->id);
+    }
+    return found;
+}
+
+RightsChanges closing_rights(const MetadataImage& restored,
+                             const MetadataImage& point,
+                             const std::map<Uuid, AddedTopic>& added,
+                             const MetadataImage& later,
+                             bool trusts_last) {
+    RightsChanges found;
+    const std::set<Uuid> closed = topics_with_acls(restored);
+    const std::set<Uuid> closed_at_point = topics_with_acls(point);
+    for (const auto& [name, topic] : restored.topics) {
+        const auto addition = added.find(topic->id);
+        const bool is_added = addition != added.end();
+        const std::string& old_name = is_added ? addition->second.old_name : name;
+        // An undelete may have given it another name.
+        const metadata::TopicPtr live = later.topic(topic->id);
+        if (closed.contains(topic->id) || (live && live->name == old_name)) continue;
+        std::set<security::Acl> before;
+        if (is_added && trusts_last && addition->second.last_acls)
+            before = acls_covering(*addition->second.last_acls, old_name);
+        if (!is_added && closed_at_point.contains(topic->id))
+            before = acls_covering(point.acls, name);
+        std::set<security::Acl> copies;
+        for (security::Acl acl : before) {
+            acl.name = name;
+            acl.pattern = security::PatternType::literal;
+            if (!copies.insert(acl).second) continue;
+            found.records.emplace_back(acl_record_of(acl, topic->id));
+            found.texts.push_back(
+                "a topic that was deleted since would have no ACL, so it keeps one that was "
+                "removed later: " +
+                to_string(acl));
         }
     }
     return found;

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,5 +41,15 @@ RightsChanges added_topic_rights(const metadata::MetadataImage& restored,
                                  const std::map<Uuid, AddedTopic>& topics,
                                  const metadata::MetadataImage& later,
                                  bool trusts_last);
+/// The ids of the topics that any ACL covers.
+std::set<Uuid> topics_with_acls(const metadata::MetadataImage& image);
+/// With allow.everyone.if.no.acl.found, a topic without ACLs is open to all. So a topic that `later` no longer has,
+/// and that no ACL of `restored` covers, gets copies on its name of those that covered it: in `point`, or in
+/// `last_acls` for an added topic.
+RightsChanges closing_rights(const metadata::MetadataImage& restored,
+                             const metadata::MetadataImage& point,
+                             const std::map<Uuid, AddedTopic>& added,
+                             const metadata::MetadataImage& later,
+                             bool trusts_last);
 
 }  // namespace ottla::app::restore

@@ -174,7 +174,9 @@ Task<bool> LedPartitions::confirm(const CopyRound& round) {
     bool has_confirmed = false;
     TimeSlice slice(services_.ports.runtime);
     for (auto& [key, entry] : entries_) {
-        if (entry.copier.confirm(due, round)) has_confirmed = true;
+        if (entry.copier.confirm(due, round) ||
+            (entry.is_tail_queued && entry.copier.note_backlog(round)))
+            has_confirmed = true;
         if (slice.is_over()) co_await slice.yield();
     }
     co_return has_confirmed;

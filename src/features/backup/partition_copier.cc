@@ -82,6 +82,7 @@ PartitionCopier::LogState PartitionCopier::state_of(replication::Partition& part
 }
 
 bool PartitionCopier::is_held_back(const replication::Partition& partition) const {
+    if (services_.node.faults.planted("commit-before-output")) return false;
     return (commits_ || partition.log_name().topic == broker::kShareStateTopic) &&
            remote::is_continuous(services_.metadata.image(), services_.metadata.settings());
 }
@@ -171,6 +172,18 @@ bool PartitionCopier::confirm(WallTime due, const CopyRound& round) {
     if (!partition || last.records_end() < (*partition)->high_watermark()) return false;
     remote::PartitionBackup next = last;
     (next.tail ? next.tail->complete_at : next.written) = services_.ports.runtime.wall_time();
+    backups_.add(std::move(next));
+    return true;
+}
+
+bool PartitionCopier::note_backlog(const CopyRound& round) {
+    const remote::PartitionBackup& last = backups_.latest();
+    if (!needs_tail_step(round) || last.written > last.tail->complete_at ||
+        last.tail->end >= (*leader())->log().last_stable_offset() ||
+        services_.node.faults.planted("hide-backlog"))
+        return false;
+    remote::PartitionBackup next = last;
+    next.written = services_.ports.runtime.wall_time();
     backups_.add(std::move(next));
     return true;
 }
@@ -456,6 +469,8 @@ Status PartitionCopier::finish(Update& update, CopyRound& round) {
     if (has_same_content && next.end == last.end) return {};
     // Repeated commits move only the end, which can wait for another report.
     if (!has_same_content || !commits_) round.has_changes = true;
+    if (next.tail && next.tail->end >= partition->high_watermark())
+        next.tail->complete_at = std::max(next.tail->complete_at, next.written);
     backups_.add(std::move(next));
     return {};
 }

@@ -5,7 +5,8 @@
 // A replacement is built beside a copy that is due to be made anew, or beside a backup that has no tail for a topic
 // that now needs one. The old backup goes on getting new records until the replacement has all of them too.
 //
-// Invariant: a backup ends below the one that it follows only with a later `history_start`.
+// Invariants: a backup ends below the one that it follows only with a later `history_start`. It is written later
+// than its tail's `complete_at` only if the log has more records, and a restore reports that as a backlog.
 #pragma once
 
 #include <cstdint>
@@ -57,6 +58,8 @@ public:
     Task<Result<bool>> step_replacement(CopyRound& round);
     /// Renews the time of a complete backup that is older than `due`, and returns whether it has.
     bool confirm(WallTime due, const CopyRound& round);
+    /// For a tail whose step still waits. Returns whether the backup did not say before that it lacks records.
+    bool note_backlog(const CopyRound& round);
     void add_to(remote::BackupReport& report, const CopyRound& round) const;
     [[nodiscard]] Offset records_end() const { return backups_.latest().records_end(); }
 

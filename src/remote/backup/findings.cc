@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <ranges>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -25,14 +24,17 @@ namespace {
 using FindingKind = BackupFinding::Kind;
 using EvidenceSource = PartitionEvidence::Source;
 
+constexpr size_t kNamesPerLine = 20;
+constexpr size_t kMaxRepeatingGroups = 5;
+
 /// In the order of the kinds.
-constexpr std::array<std::string_view, 11> kKindLabels = {
+constexpr std::array<std::string_view, 12> kKindLabels = {
     "later records", "later compacted records",
     "other history", "later segments",
     "not whole",     "behind",
-    "left out",      "held back",
-    "may skip",      "held back",
-    "held back"};
+    "lagging",       "left out",
+    "held back",     "may skip",
+    "held back",     "held back"};
 
 int64_t age_at(WallTime now, WallTime since) {
     return now == kNoTimestamp || since == kNoTimestamp
@@ -90,6 +92,13 @@ void judge_age(const PartitionEvidence& partition,
         add(FindingKind::behind, partition.as_of).reason = "which were still being copied";
     } else if (age_at(partition.expected, partition.as_of) > max_lag_ms) {
         add(FindingKind::behind, partition.as_of);
+    } else if (partition.later.end <= partition.end && partition.expected != kNoTimestamp) {
+        if (partition.lacks_records) {
+            add(FindingKind::lagging, partition.as_of).reason = "lacks records that were";
+        } else if (partition.as_of < partition.confirmation_due) {
+            add(FindingKind::lagging, partition.as_of).reason =
+                "was not confirmed by their leaders, and may lack what was";
+        }
     }
     if (age_at(partition.expected, partition.held_since) > max_lag_ms + kMaxOffsetHoldMs)
         add(FindingKind::held_offsets, partition.held_since);
@@ -155,6 +164,8 @@ std::string sentence_of(FindingKind kind, std::string_view reason, size_t count)
             return fmt::format(
                 "the backup of {} topic(s) is behind, and lacks what was written in that time",
                 count);
+        case FindingKind::lagging:
+            return fmt::format("the backup of {} topic(s) {} written in that time", count, reason);
         case FindingKind::left_out:
             return fmt::format("partitions of {} topic(s) {}", count, reason);
         case FindingKind::held_offsets:
@@ -169,6 +180,13 @@ std::string sentence_of(FindingKind kind, std::string_view reason, size_t count)
             return fmt::format("{} group(s) are held back, and repeat their last input", count);
     }
     return {};
+}
+
+/// A healthy backup holds back every busy group, and a busy partition may lag by a round or two.
+bool is_unusual(FindingKind kind, int64_t max_age_ms) {
+    constexpr int64_t kMaxUsualLagMs = 60'000;
+    return kind != FindingKind::group_repeats &&
+           (kind != FindingKind::lagging || max_age_ms > kMaxUsualLagMs);
 }
 
 }  // namespace
@@ -192,6 +210,12 @@ int64_t max_normal_lag_ms(const Settings& settings) {
     constexpr int64_t kMaxPointPauseMs = 15'000;
     return confirmation_interval_ms(settings) + (5 * backup_interval_ms(settings)) +
            kMaxPointPauseMs;
+}
+
+WallTime last_due_confirmation(const Settings& settings, WallTime point) {
+    const int64_t interval = confirmation_interval_ms(settings);
+    const int64_t time = point.value() - (max_normal_lag_ms(settings) - interval);
+    return WallTime{time - (time % interval)};
 }
 
 void judge_partition(const PartitionEvidence& partition,
@@ -269,18 +293,19 @@ std::vector<FindingText> describe_findings(std::span<const BackupFinding> findin
             return std::tuple(-one->age_ms, -one->offsets, std::string_view(one->name));
         });
         const std::string sentence = sentence_of(kind, reason, subjects.size());
-        // A healthy backup holds back every busy group.
-        constexpr size_t kMaxNormalNames = 5;
-        const bool is_warning = kind != FindingKind::group_repeats;
-        const size_t shown = is_warning ? max_names : std::min(max_names, kMaxNormalNames);
-        std::vector<std::string> names;
-        for (const FindingSubject* subject : subjects | std::views::take(shown))
-            names.push_back(subject->text());
-        if (subjects.size() > shown) names.emplace_back("...");
-        const std::string list = fmt::format("{}", fmt::join(names, ", "));
-        lines.push_back({fmt::format("{}: {}", sentence, list),
-                         fmt::format("{}: {}", kKindLabels.at(std::to_underlying(kind)), list),
-                         is_warning});
+        const size_t shown =
+            std::min({subjects.size(), max_names,
+                      kind == FindingKind::group_repeats ? kMaxRepeatingGroups : subjects.size()});
+        for (size_t first = 0; first < shown; first += kNamesPerLine) {
+            const size_t end = std::min(first + kNamesPerLine, shown);
+            std::vector<std::string> names;
+            for (size_t i = first; i < end; ++i) names.push_back(subjects[i]->text());
+            if (end == shown && shown < subjects.size()) names.emplace_back("...");
+            const std::string list = fmt::format("{}", fmt::join(names, ", "));
+            lines.push_back({fmt::format("{}: {}", sentence, list),
+                             fmt::format("{}: {}", kKindLabels.at(std::to_underlying(kind)), list),
+                             is_unusual(kind, subjects[first]->age_ms)});
+        }
     }
     return lines;
 }

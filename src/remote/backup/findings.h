@@ -2,9 +2,9 @@
 // The judgement of what a restore of one point gives up. Health, `ottla restore --list`, the dry run and
 // the restore collect the evidence that they have, and all go by this.
 //
-// It does not cover records that are newer than the point or within the normal lag, offsets that are
-// stored outside the cluster, or the content of remote segments. A broker before 0.6 does not confirm its
-// idle partitions, so its silence is no evidence.
+// It does not cover records that are newer than the point, offsets that are stored outside the cluster, or the
+// content of remote segments. A leader's silence is no evidence until its next confirmation is due, and that of
+// a broker before 0.6 never is.
 // pure
 #pragma once
 
@@ -27,6 +27,8 @@ int64_t backup_interval_ms(const Settings& settings);
 int64_t confirmation_interval_ms(const Settings& settings);
 /// A backup that is older than this is behind.
 int64_t max_normal_lag_ms(const Settings& settings);
+/// In a point of this time, every leader that reaches the store has confirmed at or after the result.
+WallTime last_due_confirmation(const Settings& settings, WallTime point);
 
 struct BackupFinding {
     enum class Kind : uint8_t {
@@ -38,6 +40,7 @@ struct BackupFinding {
         missing_part,
         // The store never got the records.
         behind,
+        lagging,
         left_out,
         // Of committed offsets. The subject of the last three is a group.
         held_offsets,
@@ -87,6 +90,10 @@ struct PartitionEvidence {
     bool is_unfinished = false;
     /// A backup that keeps up would be as of this time.
     WallTime expected = kNoTimestamp;
+    /// Its leader has reported a backlog, or a group has read further.
+    bool lacks_records = false;
+    /// Its leader should have confirmed at this time.
+    WallTime confirmation_due = kNoTimestamp;
     /// Of offsets that wait for a barrier: the time of those that do not.
     WallTime held_since = kNoTimestamp;
     LaterEnds later;
@@ -123,7 +130,8 @@ struct FindingText {
     /// Otherwise a healthy backup has it too.
     bool is_warning = true;
 };
-/// One sentence for each kind and reason, which names the worst `max_names` subjects.
+/// One sentence for each kind and reason, which names the worst `max_names` subjects. It is repeated
+/// for every 20 names, so that no line is cut off.
 std::vector<FindingText> describe_findings(std::span<const BackupFinding> findings,
                                            size_t max_names);
 /// Such as "3 h 5 min".

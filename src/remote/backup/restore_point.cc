@@ -59,9 +59,14 @@ int16_t format_of(const PartitionBackups& partitions, bool has_added_fields) {
 
 bool is_valid_part(const TailPart& part) { return part.level >= 0 && part.level <= kMaxListLevel; }
 
+/// Sums and differences of such times and offsets do not overflow.
+bool is_in_range(int64_t number) { return number >= -1 && number <= INT64_MAX / 4; }
+
 bool is_valid_tail(const LogTail& tail, Offset from) {
     const auto is_inside = [&tail](const Extent& extent) { return extent.end <= tail.end; };
-    return tail.end >= from && std::ranges::all_of(tail.parts, is_valid_part) &&
+    return tail.end >= from && is_in_range(tail.end.value()) &&
+           is_in_range(tail.complete_at.value()) && tail.last_epoch <= kMaxStoredEpoch &&
+           std::ranges::all_of(tail.parts, is_valid_part) &&
            std::ranges::all_of(tail.parts, is_inside, &TailPart::extent) &&
            std::ranges::all_of(tail.recent, is_inside);
 }
@@ -70,7 +75,9 @@ bool is_valid_backup(const PartitionBackup& backup) {
     bool fits = true;
     backup.for_each_extent([&](const Extent& one) { fits = fits && one.size <= kMaxExtentBytes; });
     return fits && backup.kind <= PartitionBackup::Kind::none && backup.log_start >= Offset{0} &&
-           backup.end >= backup.log_start &&
+           backup.end >= backup.log_start && is_in_range(backup.end.value()) &&
+           is_in_range(backup.written.value()) && is_in_range(backup.history_start.value()) &&
+           backup.leader_epoch <= kMaxStoredEpoch && backup.last_epoch <= kMaxStoredEpoch &&
            (!backup.tail || (backup.kind != PartitionBackup::Kind::batches &&
                              is_valid_tail(*backup.tail, backup.end)));
 }

@@ -20,6 +20,9 @@
 
 namespace ottla::remote {
 
+/// A restore raises the epochs, so a higher one is corrupt.
+inline constexpr LeaderEpoch kMaxStoredEpoch{INT32_MAX - 1'000'000};
+
 /// A range of an object.
 struct Extent {
     std::string key;

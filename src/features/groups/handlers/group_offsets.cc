@@ -163,6 +163,28 @@ OffsetFetchResponse from_groups(int16_t version,
     return response;
 }
 
+/// Only the client id tells a tool from a consumer that assigns its partitions itself. Java's admin
+/// clients have the first prefix by default. A redrive's progress has metadata.
+bool is_reset_by_tool(std::string_view client_id, const OffsetCommitRequest& request) {
+    const auto is_bare = [](const auto& one) {
+        return !one.committed_metadata || one.committed_metadata->empty();
+    };
+    return request.generation_id_or_member_epoch < 0 &&
+           (client_id.starts_with("adminclient") || client_id == "ottla-cli" ||
+            client_id == "ottla-console") &&
+           std::ranges::all_of(
+               request.topics,
+               [&is_bare](const auto& topic) {
+                   return std::ranges::all_of(topic.partitions, is_bare);
+               });
+}
+
+/// A reset deletes its first offset in the batch that sets it. That changes no state, and tells a restore
+/// not to hold the batch back (app/restore/held_positions.h).
+void mark_as_reset(std::vector<coordinator::StateRecord>& records) {
+    if (!records.empty()) records.insert(records.begin(), {records.front().key, std::nullopt});
+}
+
 }  // namespace
 
 Task<OffsetCommitResponse> handle_offset_commit(GroupContext context, OffsetCommitRequest request) {
@@ -172,8 +194,13 @@ Task<OffsetCommitResponse> handle_offset_commit(GroupContext context, OffsetComm
     OffsetCommitResponse response;
     split_unknown(context, context.version() >= kFirstById, request, response);
     if (request.topics.empty()) co_return response;
-    auto decide = [version = context.version(), request](Groups& groups, Ticket ticket, Turn turn) {
+    const bool is_reset = is_reset_by_tool(context.client_id(), request);
+    auto decide = [version = context.version(), request, is_reset](Groups& groups, Ticket ticket,
+                                                                   Turn turn) {
+        const size_t earlier_writes = turn.effects.writes.size();
         groups.commit(ticket, version, request, turn);
+        if (is_reset && turn.effects.writes.size() > earlier_writes)
+            mark_as_reset(turn.effects.writes.back().records);
     };
     auto asking = ask_group<OffsetCommitResponse>(context, request.group_id, decide);
     auto answer = co_await std::move(asking);
