@@ -9,9 +9,12 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
+import tempfile
 import unittest
 
+import testing_page
 from harness import OTTLA, Broker, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -80,6 +83,31 @@ class Examples(unittest.TestCase):
 
     def test_the_queue_example_works(self):
         self.run_page("docs/QUEUES.md")
+
+
+class TestingPage(unittest.TestCase):
+    """Its Python examples run in python_class_test.py and in the suite `packages/wheel`."""
+
+    def run_example(self, program):
+        if not shutil.which(program):
+            self.skipTest(f"{program} is not installed")
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        testing_page.write_examples(folder)
+        (folder / "ottla").symlink_to(os.path.abspath(OTTLA))
+        words = re.search(rf"Run it with `({program} .*?)`", testing_page.PAGE)[1].split()
+        done = subprocess.run(words, cwd=folder, env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=240, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r"^(127\.0\.0\.1:\d+,?){3}\n.*ok\W+true\W+$")
+
+    def test_java(self):
+        self.run_example("java")
+
+    def test_go(self):
+        self.run_example("go")
+
+    def test_node(self):
+        self.run_example("node")
 
 
 class Reference(unittest.TestCase):
