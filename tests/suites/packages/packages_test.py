@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`./dev package` and `cmake --install`. Each package runs in a container of a bare Debian, without the checkout."""
+"""The `.deb`, the tarball and `cmake --install`. Each package runs in a container of a bare Debian."""
 
-import os
 import pathlib
 import re
 import shutil
@@ -10,59 +9,9 @@ import tempfile
 import unittest
 
 import shells
+from containers import BOOKWORM, TRIXIE, InContainer, import_trixie, release_files
 from harness import OTTLA, run
-
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-VERSION = run(OTTLA, "version").stdout.decode().split()[1]
-BOOKWORM, TRIXIE = "debian:bookworm-slim", "ottla-packages-test:trixie"
-# A node that a shell starts and stops, and one record through it.
-SHELL_FUNCTIONS = """
-    start() { "$@" >/tmp/log 2>&1 & node=$!; until grep -qs 'is ready' /tmp/log; do kill -0 $node; sleep 0.1; done; }
-    stop() { kill $node; wait $node; tail -1 /tmp/log | grep -q 'shutdown complete'; rm /tmp/log; }
-    write() { ottla topic create orders >&2; echo hello | ottla produce orders >&2; }
-    read_back() { ottla consume orders --from-beginning --max-messages 1; }
-    as_service() {
-        exec setpriv --reuid ottla --regid ottla --clear-groups \\
-            $(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/ottla.service)
-    }
-"""
-
-
-def setUpModule():
-    global PACKAGES
-    PACKAGES = pathlib.Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
-    PACKAGES.chmod(0o755)
-    print(run(str(ROOT / "dev"), "package", "--program", OTTLA, "--out", str(PACKAGES), timeout=900).stdout.decode())
-
-
-def import_trixie():
-    """From the mirror that this machine's apt uses."""
-    if run("docker", "image", "inspect", TRIXIE, check=False).returncode == 0:
-        return
-    sources = run("apt-get", "indextargets", "--format", "$(REPO_URI) $(RELEASE)", "Created-By: Packages").stdout
-    mirror = re.search(r"(?m)^(\S+) bookworm$", sources.decode())[1]
-    with tempfile.TemporaryDirectory() as root:
-        run("debootstrap", "--variant=minbase", "trixie", root, mirror, timeout=900)
-        os.chmod(root, 0o755)
-        run("bash", "-c", f"tar -C {root} -c . | docker import - {TRIXIE}", timeout=900)
-
-
-class InContainer(unittest.TestCase):
-    def boot(self, image, *options, command=("sleep", "infinity")):
-        started = run("docker", "run", "-d", "--volume", f"{PACKAGES}:/packages:ro", *options, image, *command)
-        self.container = started.stdout.decode().strip()
-        self.addCleanup(run, "docker", "rm", "-f", self.container)
-
-    def shell(self, script):
-        words = ["docker", "exec", "--env", "DEBIAN_FRONTEND=noninteractive", self.container, "bash", "-euc"]
-        done = run(*words, SHELL_FUNCTIONS + script, check=False, timeout=900)
-        self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout.decode()[-2000:]}{done.stderr.decode()[-4000:]}")
-        return done.stdout.decode()
-
-    def install(self, *more):
-        self.shell(
-            f"apt-get update -qq; apt-get install -y --no-install-recommends /packages/ottla_*.deb {' '.join(more)}"
-        )
+from tools import ROOT, VERSION
 
 
 class Tarball(InContainer):
@@ -193,14 +142,13 @@ class Contents(unittest.TestCase):
 
     def unpack(self):
         """Returns the prefixes of the Debian package and of the tarball, with their debug symbols."""
-        for deb in PACKAGES.glob("*.deb"):
+        for deb in release_files().glob("*.deb"):
             run("dpkg-deb", "--extract", str(deb), str(self.folder))
-        for tarball in PACKAGES.glob("*.tar.gz"):
+        for tarball in release_files().glob("*.tar.gz"):
             run("tar", "-C", str(self.folder), "-xf", str(tarball))
         return self.folder / "usr", self.folder / f"ottla-{VERSION}"
 
     def test_both_have_kafkas_names_configuration_help_and_licences(self):
-        subprocess.run(["sha256sum", "--quiet", "--check", "SHA256SUMS"], cwd=PACKAGES, check=True)
         refusal = subprocess.run(["kafka-none"], executable=OTTLA, capture_output=True, text=True, check=False).stderr
         tools = re.search(r"it implements (.*?)\)", refusal)[1].split(", ")
         for prefix in self.unpack():
@@ -215,6 +163,7 @@ class Contents(unittest.TestCase):
                 "doc/ottla/LICENSE",
                 "doc/ottla/licenses/libre2.txt",
                 "doc/ottla/licenses/libprotobuf.txt",
+                "doc/ottla/licenses/libstdc++*.txt",
             ):
                 self.assertTrue(list(prefix.glob(f"share/{pattern}")), f"{prefix} lacks {pattern}")
 
