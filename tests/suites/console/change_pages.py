@@ -286,8 +286,8 @@ class Flow(Changes):
         self.press("Back")
         self.do("config", "alter", "topic", "_schemas", "--set", "max.message.bytes=2000")
         self.addCleanup(self.do, "config", "alter", "topic", "_schemas", "--unset", "max.message.bytes")
-        self.fill({"New schema": message("string a = 1;", "string b = 2;", f"string {'c' * 3000} = 3;")}, "Preview",
-                  "The schema is too large")
+        large = message("string a = 1;", "string b = 2;", *(f"string field_{at} = {at};" for at in range(3, 150)))
+        self.fill({"New schema": large}, "Preview", "The schema is too large")
         listener = next(one for one in self.node.overrides if one.startswith("schema.registry.listener"))
         urllib.request.urlopen(urllib.request.Request(
             f"http://{listener.split('=')[1]}/mode/p", json.dumps({"mode": "READONLY"}).encode(),
