@@ -96,7 +96,7 @@ ottla_finds_bugs(mirror mirror-aborted-records mirror-keeps-producers mirror-mis
     mirror-ignores-siblings mirror-keeps-deleted-offsets promote-held-group)
 ottla_finds_bugs(recovery delete-diverged-log roll-back-retention)
 ottla_finds_bugs(backup backup-follows-loss delete-named-segments)
-ottla_finds_bugs(backup-days commit-before-output hide-backlog thin-removed-records)
+ottla_finds_bugs(backup-days commit-before-output thin-removed-records)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections

@@ -118,8 +118,6 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     {"free-journal-before-names", {"storage", "points"}, {kFileCorrupt}},
     // A successor needs only the committed records.
     {"hand-over-committed-only", {"handover"}, {kPlannedLoss}},
-    // A leader whose uploads wait for the quota does not report that its backup lacks records.
-    {"hide-backlog", {"backup-days"}, {"is lost without a finding"}},
     // A leader holds back acks=1 until a controller ends its handover. Only tests/sim/search has one that never does.
     {"hold-outlasts-controller", {}, {}},
     // A record whose lock expires becomes available whatever its delivery count.

@@ -179,8 +179,7 @@ bool PartitionCopier::confirm(WallTime due, const CopyRound& round) {
 bool PartitionCopier::note_backlog(const CopyRound& round) {
     const remote::PartitionBackup& last = backups_.latest();
     if (!needs_tail_step(round) || last.written > last.tail->complete_at ||
-        last.tail->end >= (*leader())->log().last_stable_offset() ||
-        services_.node.faults.planted("hide-backlog"))
+        last.tail->end >= (*leader())->log().last_stable_offset())
         return false;
     remote::PartitionBackup next = last;
     next.written = services_.ports.runtime.wall_time();
