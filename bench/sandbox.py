@@ -26,10 +26,11 @@ Times = dict[str, list[float]]
 
 def first_record(servers: str) -> float:
     """Returns when the record was read."""
-    producer = kafka.Producer({"bootstrap.servers": servers})
+    settings = {"bootstrap.servers": servers, "log_level": 4}
+    producer = kafka.Producer(settings)
     producer.produce("orders", b"first")
     assert producer.flush(30) == 0
-    consumer = kafka.Consumer({"bootstrap.servers": servers, "group.id": "billing", "auto.offset.reset": "earliest"})
+    consumer = kafka.Consumer(settings | {"group.id": "billing", "auto.offset.reset": "earliest"})
     consumer.subscribe(["orders"])
     record = consumer.poll(30)
     read = time.perf_counter()

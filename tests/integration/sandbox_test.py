@@ -44,6 +44,7 @@ class OneNode(unittest.TestCase):
         node = self.box.nodes[1]
         self.assertEqual((list(self.box.nodes), node["address"]), ([1], self.box.address))
         wait_until(lambda: "is ready, serving on" in pathlib.Path(node["log"]).read_text())
+        self.assertNotIn("no effect", pathlib.Path(node["log"]).read_text())
         words = pathlib.Path(f"/proc/{node['pid']}/cmdline").read_text().split("\0")[1:-1]
         self.assertEqual({word.split("=")[0] for word in words}, {"start", "--override"}, "an ordinary broker")
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "app/cli/requests.h"
 #include "app/common/error_text.h"
 #include "app/sandbox/probes.h"
 #include "base/coordinator_topics.h"
@@ -32,6 +33,11 @@ std::vector<Endpoint> addresses_of(std::span<const NodeLayout> nodes) {
     return addresses;
 }
 
+/// It checks the cluster's id: with --port, another sandbox's node may be the first to listen.
+client::ConnectionOptions connection_to(const Layout& layout) {
+    return {.client_id = "ottla-sandbox", .cluster_id = layout.cluster_id};
+}
+
 }  // namespace
 
 Operation::Operation(Supervisor& supervisor, Ports ports, Duration timeout)
@@ -42,13 +48,19 @@ Task<> Operation::close() {
 }
 
 client::Client& Operation::client(std::span<const NodeLayout> running) {
-    // With --port, a node of another sandbox may be the first to listen there.
-    if (!client_) {
-        client_.emplace(ports_, addresses_of(running),
-                        client::ConnectionOptions{.client_id = "ottla-sandbox",
-                                                  .cluster_id = supervisor_.layout().cluster_id});
-    }
+    if (!client_)
+        client_.emplace(ports_, addresses_of(running), connection_to(supervisor_.layout()));
     return *client_;
+}
+
+template <class Message>
+Task<Result<typename Message::Response>> Operation::call_separately(Message request) {
+    const Layout& layout = supervisor_.layout();
+    client::Client own(ports_, addresses_of(layout.nodes), connection_to(layout));
+    const Session session{.client = own, .timeout = request_deadline() - ports_.runtime.now()};
+    auto response = co_await call_any(session, std::move(request));
+    co_await own.close();
+    co_return response;
 }
 
 Instant Operation::request_deadline() const { return begin_ + timeout_ + kRequestGrace; }
@@ -92,7 +104,7 @@ Task<Status> Operation::retry(Attempt attempt) {
                            fmt::format("{} after {} ms", missing, timeout_ / 1ms));
         }
         // Polling adds a small fraction to any wait, and a long wait costs little.
-        (void)co_await ports_.runtime.sleep_for(std::clamp<Duration>(waited / 32, 1ms, 50ms));
+        (void)co_await ports_.runtime.sleep_for(std::clamp<Duration>(waited / 32, 1ms, 250ms));
     }
 }
 
@@ -117,8 +129,7 @@ Task<Status> Operation::create_topics(const Options& options) {
     protocol::CreateTopicsRequest request;
     request.topics = options.topics;
     request.timeout_ms = static_cast<int32_t>(timeout_ / 1ms);
-    CO_TRY(auto* const connection, co_await client_->any(request_deadline()));
-    CO_TRY(const auto response, co_await connection->call(std::move(request), request_deadline()));
+    CO_TRY(const auto response, co_await call_separately(std::move(request)));
     for (const auto& topic : response.topics) {
         const ErrorCode code{topic.error_code};
         if (code == ErrorCode::none || code == ErrorCode::topic_already_exists) continue;
@@ -133,8 +144,7 @@ Task<Status> Operation::create_coordinator(int8_t key_type) {
     request.key_type = key_type;
     // The key has the form that a share coordinator requires.
     request.coordinator_keys = {fmt::format("sandbox:{}:0", to_string(Uuid()))};
-    CO_TRY(auto* const connection, co_await client_->any(request_deadline()));
-    CO_TRY(const auto response, co_await connection->call(std::move(request), request_deadline()));
+    CO_TRY(const auto response, co_await call_separately(std::move(request)));
     for (const auto& found : response.coordinators) {
         if (found.error_code != 0)
             co_return fail(ErrorCode{found.error_code}, found.error_message.value_or(""));
@@ -143,9 +153,7 @@ Task<Status> Operation::create_coordinator(int8_t key_type) {
 }
 
 Task<Status> Operation::prepare(const Options& options) {
-    const Layout& layout = supervisor_.layout();
-    for (const NodeLayout& node : layout.nodes) needed_nodes_.push_back(node.id);
-    (void)client(layout.nodes);
+    for (const NodeLayout& node : supervisor_.layout().nodes) needed_nodes_.push_back(node.id);
     CO_TRY_STATUS(co_await retry([this] { return check_cluster(); }));
     std::vector<Task<Status>> creations;
     creations.push_back(retry([&] { return create_topics(options); }));

@@ -24,6 +24,9 @@ private:
     template <class Attempt>
     Task<Status> retry(Attempt attempt);
 
+    /// On a connection of its own, so that it does not wait for other requests.
+    template <class Message>
+    Task<Result<typename Message::Response>> call_separately(Message request);
     Task<Status> create_topics(const Options& options);
     Task<Status> create_coordinator(int8_t key_type);
     Task<Status> signal_node(int32_t id, int signal, NodeState result);

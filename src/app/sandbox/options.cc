@@ -29,7 +29,6 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
     {"group.streams.initial.rebalance.delay.ms", "0"},
     {"group.min.session.timeout.ms", "1"},
     {"group.share.min.record.lock.duration.ms", "1000"},
-    {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "500"},
     // A topic's own retention acts promptly. Other topics keep records with old timestamps.
     {"log.retention.check.interval.ms", "500"},
     {"log.cleaner.backoff.ms", "500"},
