@@ -202,6 +202,7 @@ Task<Status> LogIndexes::rebuild(std::shared_ptr<Segment> segment) {
     Status done = log_.usable();
     if (done && log_.segments().generation() == before) {
         segment->adopt_indexes(scratch, flushed.size(), walk.offset(), closed);
+        log_.segments().note_rebuilt_indexes();
         if (closed) done = co_await segment->write_indexes();
         if (closed && done) done = co_await renew_sums(log_, segment);
         files_.folder().names_changed();

@@ -95,12 +95,14 @@ Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Of
     CO_TRY_STATUS(log_.view.usable());
     const Gate::Pass pass = log_.users.enter();
     std::vector<AbortedTransaction> found;
-    const SegmentSnapshot segments = log_.view.snapshot(from);
-    for (const SealedSegment& segment : segments) {
-        const auto indexes = co_await log_.indexes.ensure(segment.source());
+    const auto segments = log_.view.with_aborts();
+    const Offset base = log_.view.segment(log_.view.index_of(from)).base();
+    const auto first = std::ranges::lower_bound(*segments, base, {}, &SegmentSource::base);
+    for (const auto& segment : std::span(first, segments->end())) {
+        const auto indexes = co_await log_.indexes.ensure(segment);
         // A truncation takes the markers with the segment. One that retention has deleted is an
         // error, because the caller already has its records.
-        if (!indexes && !log_.view.holds(segment) && segment.base() >= log_.view.end()) break;
+        if (!indexes && !log_.view.holds(*segment) && segment->base() >= log_.view.end()) break;
         if (!indexes) co_return std::unexpected(indexes.error());
         if (!indexes->transactions().collect(from, to, found)) break;
     }

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "storage/read/log_slice.h"
 #include "storage/segment/leader_epochs.h"
@@ -17,9 +16,6 @@
 #include "storage/state/log_state.h"
 
 namespace ottla::storage {
-
-/// Neighboring segments as they were at one moment.
-using SegmentSnapshot = std::vector<SealedSegment>;
 
 class LogView {
 public:
@@ -63,15 +59,10 @@ public:
     [[nodiscard]] bool is_cold(Offset offset) const {
         return offset < memory_start().value_or(end()) && offset >= start();
     }
-    [[nodiscard]] bool holds(const SealedSegment& one) const {
-        return segment(index_of(one.base())).source() == one.source();
-    }
-    /// From the segment that has `offset` to the last one.
-    [[nodiscard]] SegmentSnapshot snapshot(Offset offset) const {
-        SegmentSnapshot segments;
-        for (size_t i = index_of(offset); i < segment_count(); ++i) segments.push_back(segment(i));
-        return segments;
-    }
+    [[nodiscard]] bool holds(const SegmentSource& one) const { return log_.segments().holds(one); }
+    [[nodiscard]] bool holds(const SealedSegment& one) const { return holds(*one.source()); }
+    /// SegmentList::with_aborts.
+    [[nodiscard]] auto with_aborts() const { return log_.segments().with_aborts(); }
 
 private:
     const LogState& log_;

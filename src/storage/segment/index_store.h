@@ -25,6 +25,7 @@ public:
 
     /// Before the first read: a listing of the directory has shown a transaction index.
     void expect_transaction_file() { transaction_file_ = true; }
+    [[nodiscard]] bool has_transaction_file() const { return transaction_file_; }
     Task<Result<IndexBytes>> read(uint64_t max_bytes);
     void on_loaded();
     void on_truncated();

@@ -65,6 +65,11 @@ uint64_t Segment::time_index_bytes() const {
            TimeIndex::kEntryBytes;
 }
 
+bool Segment::has_aborts() const {
+    if (!indexes().is_loaded()) return index_store_.has_transaction_file();
+    return !indexes().transactions().empty();
+}
+
 void Segment::note_truncate(Offset offset, uint64_t position) {
     leave();  // The indexes of an active segment are never dropped.
     active().truncate(offset, position);

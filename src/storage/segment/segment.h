@@ -40,6 +40,9 @@ public:
     [[nodiscard]] uint64_t offset_index_bytes() const;
     [[nodiscard]] uint64_t time_index_bytes() const;
 
+    /// It has the marker of an aborted transaction. This loads nothing.
+    [[nodiscard]] bool has_aborts() const;
+
     [[nodiscard]] SegmentFile& file() { return file_; }
     [[nodiscard]] IndexStore& index_store() { return index_store_; }
     [[nodiscard]] ActiveSegment& active() {

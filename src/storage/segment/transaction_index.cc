@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/segment/transaction_index.h"
 
+#include <algorithm>
+
 #include <limits>
 
 #include "base/endian.h"
@@ -27,8 +29,9 @@ void TransactionIndex::append(const AbortedTransaction& aborted) {
 bool TransactionIndex::collect(Offset from,
                                Offset to,
                                std::vector<AbortedTransaction>& found) const {
-    for (const AbortedTransaction& entry : entries_) {
-        if (entry.last >= from && entry.first < to) found.push_back(entry);
+    const auto first = std::ranges::lower_bound(entries_, from, {}, &AbortedTransaction::last);
+    for (const AbortedTransaction& entry : std::span(first, entries_.end())) {
+        if (entry.first < to) found.push_back(entry);
         if (entry.last_stable >= to) return false;
     }
     return true;

@@ -23,9 +23,28 @@ std::vector<SegmentList::Shared> SegmentList::from(Offset offset) const {
 }
 
 uint64_t SegmentList::size_bytes() const {
-    uint64_t bytes = 0;
-    for (const Shared& segment : segments_) bytes += segment->size();
-    return bytes;
+    if (segments_.empty()) return 0;
+    if (!sealed_bytes_) {
+        sealed_bytes_ = 0;
+        for (size_t i = 0; i + 1 < segments_.size(); ++i) *sealed_bytes_ += segments_[i]->size();
+    }
+    return *sealed_bytes_ + active().size();
+}
+
+std::shared_ptr<const std::vector<SegmentList::Shared>> SegmentList::with_aborts() const {
+    if (with_aborts_ != nullptr) return with_aborts_;
+    std::vector<Shared> found;
+    for (const Shared& segment : segments_) {
+        if (segment == back() || segment->has_aborts()) found.push_back(segment);
+    }
+    with_aborts_ = std::make_shared<const std::vector<Shared>>(std::move(found));
+    return with_aborts_;
+}
+
+void SegmentList::begin_generation() {
+    ++generation_;
+    sealed_bytes_.reset();
+    with_aborts_.reset();
 }
 
 void SegmentList::add(Shared segment) {
@@ -33,18 +52,18 @@ void SegmentList::add(Shared segment) {
           "bases of segments rise");
     if (!segments_.empty()) segments_.back()->set_sealed(true);
     segments_.push_back(std::move(segment));
-    ++generation_;
+    begin_generation();
 }
 
 SegmentList::Shared SegmentList::take_first() {
-    ++generation_;
+    begin_generation();
     Shared first = std::move(segments_.front());
     segments_.erase(segments_.begin());
     return first;
 }
 
 SegmentList::Shared SegmentList::take_last() {
-    ++generation_;
+    begin_generation();
     Shared last = std::move(segments_.back());
     segments_.pop_back();
     if (!segments_.empty()) segments_.back()->set_sealed(false);
@@ -54,14 +73,14 @@ SegmentList::Shared SegmentList::take_last() {
 std::vector<SegmentList::Shared> SegmentList::cut_behind(const Segment& last) {
     CHECK(holds(last), "a log is cut in a segment that it has");
     ++cuts_;
-    ++generation_;
+    begin_generation();
     std::vector<Shared> removed;
     while (segments_.back().get() != &last) removed.push_back(take_last());
     return removed;
 }
 
 void SegmentList::replace(const std::vector<Shared>& old, Shared fresh) {
-    ++generation_;
+    begin_generation();
     const auto first = std::ranges::find(segments_, old.front());
     CHECK(static_cast<size_t>(segments_.end() - first) > old.size() &&
               std::equal(old.begin(), old.end(), first),
@@ -72,7 +91,7 @@ void SegmentList::replace(const std::vector<Shared>& old, Shared fresh) {
 }
 
 void SegmentList::clear() {
-    ++generation_;
+    begin_generation();
     segments_.clear();
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "storage/segment/segment.h"
@@ -34,8 +35,12 @@ public:
     [[nodiscard]] bool holds(const SegmentSource& segment) const;
     /// A copy of those from `offset` on, for who waits while segments come and go.
     [[nodiscard]] std::vector<Shared> from(Offset offset) const;
-    /// Of all records, flushed or not.
+    /// Of all records, flushed or not. Not for a log that is loading, whose sealed segments still change.
     [[nodiscard]] uint64_t size_bytes() const;
+    /// The sealed segments that have aborted transactions, and the active one. All readers share one list, which never changes.
+    [[nodiscard]] std::shared_ptr<const std::vector<Shared>> with_aborts() const;
+    /// The indexes of a segment were built again.
+    void note_rebuilt_indexes() const { with_aborts_.reset(); }
 
     [[nodiscard]] uint64_t generation() const { return generation_; }
     /// Counts truncations.
@@ -51,7 +56,12 @@ public:
     void clear();
 
 private:
+    void begin_generation();
+
     std::vector<Shared> segments_;
+    /// Both are computed at most once in a generation, so that a request costs the same however long the log is.
+    mutable std::optional<uint64_t> sealed_bytes_;
+    mutable std::shared_ptr<const std::vector<Shared>> with_aborts_;
     uint64_t generation_ = 0;
     uint64_t cuts_ = 0;
 };

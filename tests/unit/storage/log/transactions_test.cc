@@ -190,6 +190,36 @@ TEST(Transactions, OneThatSpansSegmentsIsInTheIndexOfItsMarker) {
     EXPECT_EQ(bench.aborted(*bench.find("t"), Offset{3}, Offset{4}).size(), 1U);
 }
 
+TEST(Transactions, ASearchLoadsOnlyTheIndexesOfSegmentsWithAborts) {
+    TransactionBench bench;
+    bench.start();
+    Log& written = bench.create("t");
+    bench.write(written, 1);
+    for (int i = 0; i < 300; ++i) {
+        bench.write(written, 2);
+        bench.end(written, 2, /*commit=*/i < 200 || i % 20 != 0);
+        if (i == 100) bench.abort(written, 1);
+        bench.replicate(written);
+    }
+    bench.clean_stop();
+    bench.start();
+    Log& log = *bench.find("t");
+    const SegmentList& segments = log.instance().state().segments();
+    const auto loaded = [&segments] {
+        return std::ranges::count_if(segments,
+                                     [](const auto& one) { return one->indexes().is_loaded(); });
+    };
+    ASSERT_GT(segments.size(), 50U);
+    const auto before = loaded();
+    ASSERT_LT(before, 3);
+    const std::vector<AbortedTransaction> found = bench.aborted(log, Offset{0}, Offset{5});
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].producer, ProducerId{1});
+    EXPECT_EQ(loaded(), before + 1);
+    EXPECT_EQ(bench.aborted(log, Offset{0}, log.log_end()).size(), 6U);
+    EXPECT_EQ(loaded(), before + 6);
+}
+
 /// Several producers, ended and open ones, over several segments.
 void write_transactions(TransactionBench& bench, Log& log, int rounds) {
     for (int round = 0; round < rounds; ++round) {
