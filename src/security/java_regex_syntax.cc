@@ -180,8 +180,7 @@ private:
             result_.pattern += fmt::format("({}", kind);
             return {};
         }
-        // Java does not know the second form; version 0.1.0 knew only that one.
-        if (take("?<") || take("?P<")) {
+        if (take("?<")) {
             TRY(const std::string_view name, take_until('>'));
             if (name.empty() ||
                 !result_.group_names.emplace(name, result_.group_count + 1).second) {

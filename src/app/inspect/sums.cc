@@ -13,16 +13,12 @@
 namespace ottla::app {
 namespace {
 
-/// A released name of the JSON field `generation`.
-constexpr Column kGenerationAlias{"reign", 0, true};
 constexpr std::array kSegmentColumns = {
     Column{"what", 9}, Column{"position", 10},         Column{"bytes", 10},
-    Column{"crc", 10}, Column{"generation", 22, true}, Column{"gaps", 0, true},
-    kGenerationAlias};
-constexpr std::array kDirectoryColumns = {
-    Column{"name", 34},          Column{"bytes", 10},
-    Column{"crc", 10},           Column{"generation", 22, true},
-    Column{"stopped", 24, true}, kGenerationAlias};
+    Column{"crc", 10}, Column{"generation", 22, true}, Column{"gaps", 0, true}};
+constexpr std::array kDirectoryColumns = {Column{"name", 34}, Column{"bytes", 10},
+                                          Column{"crc", 10}, Column{"generation", 22, true},
+                                          Column{"stopped", 24, true}};
 constexpr uint64_t kMostBytes = 16ULL * 1024 * 1024;
 
 void print_directory(std::string_view text, Report& report) {
@@ -34,11 +30,10 @@ void print_directory(std::string_view text, Report& report) {
     if (const auto& end = sums->metadata; end) {
         const std::string name = storage::offset_file_name(end->segment, storage::kLogSuffix);
         report.row({fmt::format("{}-0/{}", storage::kMetadataTopic, name), number_cell(end->bytes),
-                    nothing(), generation, stopped, generation});
+                    nothing(), generation, stopped});
     }
     for (const auto& [name, sum] : sums->files) {
-        report.row(
-            {name, number_cell(sum.size), crc_cell(sum.crc), generation, stopped, generation});
+        report.row({name, number_cell(sum.size), crc_cell(sum.crc), generation, stopped});
     }
 }
 
@@ -49,7 +44,7 @@ void print_segment_sums(std::span<const std::byte> bytes, Report& report) {
     const std::string generation = to_string(sums->generation_id);
     const auto row = [&](std::string what, uint64_t position, uint64_t size, uint32_t crc) {
         report.row({std::move(what), number_cell(position), number_cell(size), crc_cell(crc),
-                    generation, std::string(sums->has_gaps ? "yes" : "no"), generation});
+                    generation, std::string(sums->has_gaps ? "yes" : "no")});
     };
     row("index", 0, sums->offsets.size, sums->offsets.crc);
     row("timeindex", 0, sums->times.size, sums->times.crc);

@@ -32,8 +32,8 @@ TEST(PrincipalRules, WithoutADefaultOthersAreNobody) {
 }
 
 TEST(PrincipalRules, WhatCannotBeReadIsNamed) {
-    for (const char* const rules :
-         {"CN=(.*)", "RULE:x", "RULE:x/y", "RULE:(/y/", "RULE:x/$2/", "RULE:x/y/Q"}) {
+    for (const char* const rules : {"CN=(.*)", "RULE:x", "RULE:x/y", "RULE:(/y/", "RULE:x/$2/",
+                                    "RULE:x/y/Q", "RULE:(?P<user>x)/y/"}) {
         EXPECT_FALSE(PrincipalRules::parse(rules)) << rules;
     }
 }
