@@ -79,6 +79,11 @@ std::optional<Condition> judge_disk(const Disk& disk) {
                           "retention.ms, or move partitions with `ottla topic reassign`");
 }
 
+bool is_full(const Disk& disk) {
+    const std::optional<Condition> fault = judge_disk(disk);
+    return !disk.is_offline && fault && severity_of(*fault) == Verdict::broken;
+}
+
 std::optional<Condition> judge_disk_speed(const DiskSpeed& disk) {
     if (disk.slow_commit_ms > 0) {
         return make_condition(

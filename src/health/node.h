@@ -43,6 +43,8 @@ struct Disk {
     int64_t reserve_bytes = -1;
 };
 std::optional<Condition> judge_disk(const Disk& disk);
+/// It rejects writes, and works otherwise.
+bool is_full(const Disk& disk);
 
 struct DiskSpeed {
     std::string directory;

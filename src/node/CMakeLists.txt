@@ -5,7 +5,7 @@ ottla_module(node PROTOCOL COLD
         directories/incarnation_files.cc directories/log_directories.cc directories/node_storage.cc
         directories/full_directories.cc
     UNIT quorum/clock_watch.cc quorum/lost_metadata.cc quorum/recovery_review.cc directories/quorum_recovery.cc
-    UNIT partitions/initial_topics.cc partitions/lost_replicas.cc partitions/name_turns.cc
+    UNIT partitions/full_disks.cc partitions/initial_topics.cc partitions/lost_replicas.cc partitions/name_turns.cc
         partitions/overridden_settings.cc partitions/partition_inventory.cc partitions/partition_manager.cc
         partitions/log_placement.cc partitions/partition_work.cc partitions/tiered_topics.cc
         membership/address_check.cc membership/membership.cc

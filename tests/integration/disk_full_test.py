@@ -4,6 +4,7 @@ import contextlib
 import functools
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import time
@@ -71,6 +72,23 @@ class DiskFull(unittest.TestCase):
         wanted = self.acknowledged[topic]
         lost = [offset for offset, value in wanted.items() if stored.get(b"%d" % offset) != value]
         self.assertEqual(lost, [], f"{len(lost)} of {len(wanted)} acknowledged records of {topic} are gone or others")
+
+    def test_new_replicas_avoid_a_full_disk_until_it_has_room(self):
+        def logs(topic):
+            return [name for name in os.listdir(second) if name.startswith(topic + "-")]
+
+        with small_disk() as disk:
+            broker, second = Broker(*SETTINGS), os.path.join(disk, "data")
+            broker.overrides.append(f"log.dirs={broker.data},{second}")
+            with broker:
+                with open(os.path.join(disk, "ballast"), "wb") as ballast:
+                    os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(disk).free - RESERVE // 2)
+                cli(broker, "topic", "create", "early", "--partitions", "6")
+                cli(broker, "produce", "early", "--partition", "5", stdin=b"one\n")
+                self.assertEqual(logs("early"), [])
+                os.unlink(ballast.name)
+                cli(broker, "topic", "create", "late", "--partitions", "6")
+                wait_until(lambda: len(logs("late")) == 6)
 
     def expect_a_word_for_who_waits(self, broker, topic):
         record = b"x" * 100_000

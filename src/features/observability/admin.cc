@@ -142,12 +142,6 @@ void add_roles(const broker::NodeFacts& config, const health::NodeState& node, E
               node.active_controller.value());
 }
 
-/// It rejects writes, and works otherwise.
-bool is_full(const health::Disk& disk) {
-    const std::optional<health::Condition> fault = health::judge_disk(disk);
-    return !disk.is_offline && fault && health::severity_of(*fault) == health::Verdict::broken;
-}
-
 void add_rebalances(const ShardView& shard, Exposition& out) {
     for (const broker::GroupRebalances& one : shard.rebalances) {
         out.counter("ottla_group_rebalances_total", "Rebalances of a group, by cause.",
@@ -385,7 +379,7 @@ Task<std::vector<ShardView>> Admin::add_node(const health::NodeState& node, Expo
         out.gauge("ottla_log_directory_offline", "1 for a log directory that failed.",
                   disk.is_offline ? 1 : 0, labels);
         out.gauge("ottla_log_directory_full", "1 for a log directory that is too full for writes.",
-                  is_full(disk) ? 1 : 0, labels);
+                  health::is_full(disk) ? 1 : 0, labels);
         if (disk.total_bytes == 0) continue;
         out.gauge("ottla_log_directory_free_bytes",
                   "Free space on the disk of a log directory, in bytes.",

@@ -66,6 +66,14 @@ metadata::TopicPtr LogPlacement::find_case_variant(const metadata::MetadataImage
     return nullptr;
 }
 
+Task<> LogPlacement::find_full_disks(int64_t reserve_bytes) {
+    if (directories_.size() < 2) co_return;
+    std::vector<std::string> paths;
+    paths.reserve(directories_.size());
+    for (const storage::ServedDirectory& directory : directories_) paths.push_back(directory.path);
+    co_await full_disks_.measure(std::move(paths), reserve_bytes);
+}
+
 std::string LogPlacement::place(const metadata::MetadataImage& image,
                                 const metadata::Partition& partition,
                                 const FileWork& work,
@@ -174,7 +182,7 @@ Result<std::string> LogPlacement::check_lost_logs(const metadata::MetadataImage&
     return std::string();
 }
 
-/// The directory that the metadata names, else the one with the fewest logs. Cordoned and failed ones come last.
+/// The directory that the metadata names, else the one with the fewest logs. Full, cordoned and failed ones come last.
 std::string LogPlacement::choose_directory(const metadata::MetadataImage& image,
                                            const metadata::Partition& partition,
                                            bool needs_case) {
@@ -187,7 +195,9 @@ std::string LogPlacement::choose_directory(const metadata::MetadataImage& image,
             (self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0);
         return std::tuple{has_failed,
                           broker::is_only_for_metadata(config_.settings, directory.path),
-                          needs_case && ignoring_case_.contains(directory.path), cordoned,
+                          needs_case && ignoring_case_.contains(directory.path),
+                          cordoned,
+                          full_disks_.contains(directory.path),
                           logs_in_directory_[directory.path]};
     };
     const storage::ServedDirectory* chosen = nullptr;

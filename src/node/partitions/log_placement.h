@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/partitions/full_disks.h"
 #include "node/partitions/partition_inventory.h"
 #include "shard/controller_link.h"
 
@@ -20,7 +21,8 @@ namespace ottla::node {
 
 class LogPlacement {
 public:
-    LogPlacement(const broker::NodeFacts& config, Logger& log) : config_(config), log_(log) {}
+    LogPlacement(const broker::NodeFacts& config, Logger& log, FullDisks& full_disks)
+        : config_(config), log_(log), full_disks_(full_disks) {}
 
     void add_directories(std::vector<storage::ServedDirectory> directories);
     void set_ignoring_case(std::set<std::string> paths) { ignoring_case_ = std::move(paths); }
@@ -39,6 +41,8 @@ public:
     [[nodiscard]] bool is_hosted(const broker::PartitionKey& key) const {
         return hosted_.contains(key);
     }
+    /// Before new replicas are placed. It does nothing if there is only one directory.
+    Task<> find_full_disks(int64_t reserve_bytes);
     /// Hosts a replica, and returns its directory. If that may have the folder of a case variant
     /// (metadata/name_case.h), the replica is offline.
     std::string place(const metadata::MetadataImage& image,
@@ -90,6 +94,7 @@ private:
 
     const broker::NodeFacts& config_;
     Logger& log_;
+    FullDisks& full_disks_;
     std::vector<storage::ServedDirectory> directories_;
     /// Those that failed at startup; not among `directories_`.
     std::vector<storage::ServedDirectory> failed_;

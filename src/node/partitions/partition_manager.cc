@@ -47,6 +47,18 @@ FileWork work_on_found(FileWork::Kind kind, storage::FoundLog log) {
     return work;
 }
 
+bool adds_replica(const metadata::MetadataChanges& changes, BrokerId self) {
+    const auto has_replica = [self](const metadata::TopicPtr& topic, PartitionIndex index) {
+        const metadata::Partition* const partition = topic ? topic->partition(index) : nullptr;
+        return partition != nullptr && std::ranges::count(partition->replicas, self) != 0;
+    };
+    return std::ranges::any_of(changes.topics, [&](const metadata::TopicChange& change) {
+        return std::ranges::any_of(change.partitions, [&](PartitionIndex index) {
+            return has_replica(change.after, index) && !has_replica(change.before, index);
+        });
+    });
+}
+
 /// For NameTurns. A log may leave the trash under another name than it came with.
 TopicPartition name_in_trash(const FileWork& work) {
     return {"/" + to_string(work.keep_as ? work.keep_as->topic_id : work.key.topic_id),
@@ -63,10 +75,11 @@ PartitionManager::PartitionManager(const broker::NodeFacts& facts,
       control_(control),
       log_(log),
       inventory_(facts, log),
-      placement_(facts, log),
+      behind_(control.runtime()),
+      full_disks_(control.runtime(), control.services().ports.files, behind_),
+      placement_(facts, log, full_disks_),
       trash_(control.services(), log),
-      turn_ended_(control.runtime()),
-      behind_(control.runtime()) {}
+      turn_ended_(control.runtime()) {}
 
 void PartitionManager::found(const std::vector<storage::FoundLog>& logs,
                              std::vector<storage::FoundCopy> copies,
@@ -88,6 +101,7 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
     std::vector<std::string> topics;
     for (const auto& [name, topic] : image->topics) topics.push_back(name);
     warn_of_topics(*image, topics);
+    co_await find_full_disks();
     Plan plan;
     TimeSlice slice(control_.runtime());
     co_await plan_obsolete(*image, plan, slice);
@@ -108,6 +122,7 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
                      !(image_ && metadata::only_moves_differ(*image_, *image, facts_.id));
     if (all) take_settings(*image);
     take_brokers(*image);
+    if (adds_replica(changes, facts_.id)) co_await find_full_disks();
     Plan plan;
     TimeSlice slice(control_.runtime());
     // All of them first: a topic that was made anew needs the names of the old one.
@@ -230,6 +245,11 @@ Task<> PartitionManager::recreate(std::map<broker::PartitionKey, Recreation> log
     co_await change_roles_of(plan, image_);
     work_behind(std::move(plan.removals));
     work_behind(std::move(plan.openings));
+}
+
+Task<> PartitionManager::find_full_disks() {
+    return placement_.find_full_disks(
+        effective_->settings().number(setting::kOttlaDiskReserveBytes));
 }
 
 Task<> PartitionManager::plan_obsolete(const metadata::MetadataImage& image,

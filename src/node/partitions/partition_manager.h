@@ -90,6 +90,7 @@ private:
     /// What an operator has to know about these topics' own settings.
     void warn_of_topics(const metadata::MetadataImage& image,
                         std::span<const std::string> topics) const;
+    Task<> find_full_disks();
     Task<> plan_obsolete(const metadata::MetadataImage& image, Plan& plan, TimeSlice& slice);
     void plan_removals(const metadata::MetadataImage& image,
                        const metadata::TopicChange& change,
@@ -134,6 +135,8 @@ private:
     broker::Shard& control_;
     Logger& log_;
     PartitionInventory inventory_;
+    Gate behind_;
+    FullDisks full_disks_;
     LogPlacement placement_;
     NameTurns turns_;
     Trash trash_;
@@ -143,7 +146,6 @@ private:
     size_t compared_logs_ = 0;
     bool is_closing_ = false;
     Event turn_ended_;
-    Gate behind_;
 };
 
 }  // namespace ottla::node
