@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <limits>
 
 #include "base/ip_address.h"
@@ -108,7 +109,11 @@ bool has_type(SettingType type, std::string_view value) {
         case SettingType::int16: return parse_number<int16_t>(value).has_value();
         case SettingType::int32: return parse_number<int32_t>(value).has_value();
         case SettingType::int64: return parse_number<int64_t>(value).has_value();
-        case SettingType::float64: return parse_number<double>(value).has_value();
+        case SettingType::float64: {
+            // NaN would pass every bound that is not given. Infinity is how some users say "no limit".
+            const std::optional<double> number = parse_number<double>(value);
+            return number && !std::isnan(*number);
+        }
         default: return true;
     }
 }

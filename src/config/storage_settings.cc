@@ -17,13 +17,14 @@ namespace {
 constexpr size_t kMinRunBytes = 24UZ * 1024;
 constexpr size_t kMaxFlushLanes = 16;
 
-/// A decimal of Kafka's, "1.7976931348623157E308" for no limit.
+/// A decimal of Kafka's, "1.7976931348623157E308" for no limit. Kafka's cleaner does not pause for a negative one either.
 uint64_t bytes_per_second(const std::string& text) {
     double value = 0;
     std::from_chars(text.data(), text.data() + text.size(), value);
     constexpr double kMost = 1e18;
-    return value >= kMost ? std::numeric_limits<uint64_t>::max()
-                          : static_cast<uint64_t>(std::max(value, 1.0));
+    const bool is_limit = value >= 0 && value < kMost;
+    return is_limit ? static_cast<uint64_t>(std::max(value, 1.0))
+                    : std::numeric_limits<uint64_t>::max();
 }
 
 }  // namespace

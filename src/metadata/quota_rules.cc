@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "metadata/quota_rules.h"
 
+#include <limits>
+
 namespace ottla::metadata {
 
 namespace {
@@ -11,6 +13,9 @@ constexpr std::string_view kClientId = "client-id";
 /// In the order of QuotaType.
 constexpr std::array<std::string_view, 4> kKeys = {
     "producer_byte_rate", "consumer_byte_rate", "controller_mutation_rate", "request_percentage"};
+
+/// Our controller refuses NaN and negative quotas, but a log that Kafka wrote can have them. They throttle nobody there.
+double limit_of(double stored) { return stored >= 0 ? stored : std::numeric_limits<double>::max(); }
 
 }  // namespace
 
@@ -27,7 +32,7 @@ QuotaRules::QuotaRules(const MetadataImage& image) {
         if (sides == std::pair<Side, Side>()) continue;  // Of an address: connections have those.
         for (size_t type = 0; type < kKeys.size(); ++type) {
             const auto quota = quotas->find(kKeys[type]);
-            if (quota != quotas->end()) limits_[type][sides] = quota->second;
+            if (quota != quotas->end()) limits_[type][sides] = limit_of(quota->second);
         }
     }
 }
@@ -62,7 +67,7 @@ std::optional<double> connection_rate(const MetadataImage& image, const std::str
         const auto* quotas = image.client_quotas.find(QuotaEntity{{"ip", name}});
         if (quotas == nullptr) continue;
         const auto rate = (*quotas)->find("connection_creation_rate");
-        if (rate != (*quotas)->end()) return rate->second;
+        if (rate != (*quotas)->end()) return limit_of(rate->second);
     }
     return std::nullopt;
 }

@@ -138,6 +138,18 @@ class SettingInput(unittest.TestCase):
                     self.assertRegex(error, f"{name}.*ottla.environment.enable=false")
                 self.with_file("config check --strict", "ottla.environment.enable=false", 0, **{name: value})
 
+    def test_nan_is_refused_from_the_file_the_environment_and_the_admin_api(self):
+        pair = "log.cleaner.io.max.bytes.per.second=NaN"
+        refusal = f"{pair}: must be a number"
+        for verb in ("start", "config check"):
+            self.assertIn(refusal, self.with_file(verb, pair, 1))
+            self.assertIn(refusal, self.with_file(verb, "", 1, KAFKA_LOG_CLEANER_IO_MAX_BYTES_PER_SECOND="NaN"))
+        with Broker() as broker:
+            for resource in ("brokers", "broker 1"):
+                done = cli(broker, "config", "alter", *resource.split(), "--set", pair, check=False)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(refusal, done.stderr.decode())
+
     def test_words_take_any_case_and_are_stored_as_documented(self):
         with Broker("ottla.durability=Power", "ottla.log.format=TEXT", "ottla.log.level=Info") as broker:
             cli(broker, "topic", "create", "t", "--config", "ottla.deletion.protection=TRUE")

@@ -35,7 +35,9 @@ Shown id_cell(const client::ListedClient& one) {
 }
 
 Shown byte_rate_cell(double rate) {
-    const int64_t bytes = std::llround(rate);
+    // The rate comes from a response, so it may be any number, or NaN.
+    constexpr double kMaxRate = 1e18;
+    const int64_t bytes = rate > 0 ? std::llround(std::min(rate, kMaxRate)) : 0;
     return {byte_size(bytes) + "/s", std::to_string(bytes)};
 }
 

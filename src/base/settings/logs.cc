@@ -39,7 +39,7 @@ constexpr Setting kLogsRows[] = {
     {kLogCleanerIoBufferSize, int32, "524288", "0..", kDynamic,
      "The size of the log cleaner's reads and writes; at least 64 KiB is used."},
     {kLogCleanerIoMaxBytesPerSecond, float64, "1.7976931348623157E308", "", kDynamic,
-     "The limit on the log cleaner's total read and write rate."},
+     "The limit on the log cleaner's total read and write rate. A negative value means no limit."},
     {"log.cleaner.max.compaction.lag.ms", int64, "9223372036854775807", "1..", kDynamic,
      "A log is compacted when an uncompacted record reaches this age, regardless of its dirty "
      "ratio."},

@@ -57,6 +57,21 @@ TEST(Settings, AValueOutsideTypeOrBoundsIsRefusedInOneClearSentence) {
     EXPECT_TRUE(settings.set("log.retention.ms", "-1", Source::file));
 }
 
+TEST(Settings, NoFloatingPointSettingTakesNaN) {
+    std::vector<Setting> rows = broker_settings();
+    std::ranges::copy(topic_settings(), std::back_inserter(rows));
+    std::erase_if(rows, [](const Setting& row) { return row.type != SettingType::float64; });
+    ASSERT_FALSE(rows.empty());
+    for (const Setting& row : rows) {
+        for (const char* text : {"NaN", "-NaN", "+NaN", " nan ", "NAN(1)", "NaNd"})
+            EXPECT_FALSE(check_value(row, text)) << row.name << '=' << text;
+    }
+    const Setting& rate = *find_broker_setting("log.cleaner.io.max.bytes.per.second");
+    EXPECT_EQ(check_value(rate, "NaN").error().detail,
+              "log.cleaner.io.max.bytes.per.second=NaN: must be a number");
+    EXPECT_TRUE(check_value(rate, "Infinity"));
+}
+
 TEST(Settings, ValuesAreReadAsKafkaReadsThem) {
     Settings settings;
     ASSERT_TRUE(settings.set("auto.create.topics.enable", " False ", Source::file));

@@ -76,5 +76,17 @@ TEST_F(QuotaRulesTest, AnAddressHasItsOwnRateOfConnectionsOrThatOfAll) {
     EXPECT_EQ(connection_rate(image_, "10.0.0.2"), 5);
 }
 
+TEST_F(QuotaRulesTest, AStoredQuotaThatIsNegativeOrNaNThrottlesNobody) {
+    using Limits = std::numeric_limits<double>;
+    add({{"user", std::nullopt}}, 5);
+    for (const double stored : {Limits::quiet_NaN(), -1.0, -Limits::infinity()}) {
+        add({{"user", "ann"}}, stored);
+        add({{"ip", "10.0.0.1"}}, stored, "connection_creation_rate");
+        EXPECT_EQ(QuotaRules(image_).find(QuotaType::produced_bytes, "ann", "app")->limit,
+                  Limits::max());
+        EXPECT_EQ(connection_rate(image_, "10.0.0.1"), Limits::max());
+    }
+}
+
 }  // namespace
 }  // namespace ottla::metadata

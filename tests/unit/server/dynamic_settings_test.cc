@@ -267,6 +267,20 @@ TEST_F(DynamicSettingsTest, EachIsDescribedAndObeyedFromTheImageOn) {
     EXPECT_TRUE(log_.lines.empty()) << log_.lines.front();
 }
 
+TEST_F(DynamicSettingsTest, EveryRateOfTheCleanerIsAWholeNumberOrNoLimit) {
+    const std::string name = "log.cleaner.io.max.bytes.per.second";
+    const std::string no_limit = fmt::to_string(UINT64_MAX);
+    // An earlier version may have stored NaN.
+    for (const char* text : {"NaN", "Infinity", "1e300", "-1", "-Infinity"}) {
+        change("", {{name, text}});
+        EXPECT_EQ(obeyed(name), no_limit) << text;
+    }
+    for (const char* text : {"0", "1e-300", "1.5"}) {
+        change("", {{name, text}});
+        EXPECT_EQ(obeyed(name), "1") << text;
+    }
+}
+
 TEST_F(DynamicSettingsTest, TheOthersAreNamedAsWithoutEffect) {
     for (const Setting& setting : broker_settings()) {
         if (setting.update == Update::read_only) continue;
