@@ -14,8 +14,8 @@
 #include <cstring>
 
 #include "io/file_system_traits.h"
+#include "io/page_cache.h"
 #include "io/posix_error.h"
-#include "ottla/file.h"
 
 namespace ottla::io {
 
@@ -57,7 +57,7 @@ int replace_cached_page(int descriptor, uint64_t position) {
     const std::string path = "/proc/self/fd/" + std::to_string(descriptor);
     const int direct = ::open(path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC);
     if (direct < 0) return errno;
-    int error = rewrite_block(descriptor, direct, position, kDirectAlignment);
+    int error = rewrite_block(descriptor, direct, position, page_size());
     if (error == EINVAL) error = rewrite_block(descriptor, direct, position, kMaxSectorBytes);
     ::close(direct);
     return error;

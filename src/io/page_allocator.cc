@@ -5,11 +5,13 @@
 
 #include <bit>
 
+#include "io/page_cache.h"
+
 namespace ottla::io {
 
 void* PageAllocator::do_allocate(size_t bytes, size_t alignment) {
-    constexpr size_t kMinMappedBytes = 8UZ * 1024;
-    if (bytes >= kMinMappedBytes && alignment <= alignof(std::max_align_t)) {
+    constexpr size_t kMinMappedPages = 2;
+    if (bytes >= kMinMappedPages * page_size() && alignment <= alignof(std::max_align_t)) {
         void* const memory = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
                                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
         if (memory != MAP_FAILED) {

@@ -31,9 +31,6 @@ struct CacheCounts {
     uint64_t recently_evicted;
 };
 
-/// Up to 64 KiB on arm64.
-uint64_t page_size() { return static_cast<uint64_t>(::getpagesize()); }
-
 bool is_local(FileSystemTraits traits) { return traits.is_native || traits.is_overlay; }
 
 /// False if the file belongs to another user, and its mount keeps access times.
@@ -44,6 +41,8 @@ bool stop_access_times(int descriptor) {
 }
 
 }  // namespace
+
+size_t page_size() { return static_cast<size_t>(::getpagesize()); }
 
 CachedPages::CachedPages(int descriptor, FileSystemTraits traits)
     : descriptor_(descriptor),

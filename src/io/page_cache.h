@@ -22,6 +22,10 @@
 
 namespace ottla::io {
 
+/// 4 KiB on x86-64, and 4, 16 or 64 KiB on arm64. The cache drops only whole pages. A block of btrfs can be as large,
+/// and btrfs silently takes direct I/O for a part of one through the cache.
+size_t page_size();
+
 class CachedPages {
 public:
     /// On an I/O thread. `descriptor` is not open for direct I/O, and outlives this object.

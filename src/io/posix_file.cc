@@ -229,10 +229,10 @@ Result<size_t> PosixFile::read_bytes(const FileOp& op) const {
 }
 
 Result<size_t> PosixFile::read_disk(uint64_t position, std::span<std::byte> into) const {
-    const size_t lead = position % kDirectAlignment;
-    const size_t size =
-        (lead + into.size() + kDirectAlignment - 1) / kDirectAlignment * kDirectAlignment;
-    const BlockRef blocks = make_block(size, kDirectAlignment);
+    const size_t page = page_size();
+    const size_t lead = position % page;
+    const size_t size = (lead + into.size() + page - 1) / page * page;
+    const BlockRef blocks = make_block(size, page);
     const Result<size_t> got =
         read_uncached(ReadSource::disk_direct, position - lead, {blocks->data(), size});
     if (!got) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "io/file_system_traits.h"
+#include "io/page_cache.h"
 #include "io/posix_error.h"
 
 namespace ottla::io {
@@ -23,10 +24,7 @@ int sync_range(int descriptor, uint64_t from, uint64_t to, unsigned flags) {
 }
 
 /// The next append changes the last page again, so that one is left to a later write-back.
-uint64_t end_of_full_pages(uint64_t end) {
-    const auto page_bytes = static_cast<uint64_t>(::getpagesize());
-    return end / page_bytes * page_bytes;
-}
+uint64_t end_of_full_pages(uint64_t end) { return end / page_size() * page_size(); }
 
 }  // namespace
 

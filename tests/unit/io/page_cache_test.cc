@@ -111,7 +111,7 @@ Task<int> reads_nothing_ahead(FileSystem& files, std::string path) {
     const auto file = co_await written(files, path, pattern(kSize, 0));
     const Watcher watcher(path);
     if (!watcher.can_read_without_waiting() || !watcher.evict()) co_return 0;
-    const auto page = static_cast<size_t>(::getpagesize());
+    const size_t page = page_size();
     std::vector<std::byte> into(page);
     for (size_t at = 0; at < 4 * page; at += page) {
         if (!file->read_cached(at, into)) (void)co_await read_all(*file, at, page);
@@ -186,6 +186,27 @@ Task<int> passes_the_cache(FileSystem& files, std::string path) {
 }
 
 TEST(PosixFile, ALargeColdReadGoesPastThePageCache) { on_a_new_file(passes_the_cache); }
+
+Task<int> reads_a_part_of_a_page_from_the_disk(FileSystem& files, std::string path) {
+    const std::string bytes = pattern(kSize, 6);
+    const auto file = co_await written(files, path, bytes);
+    const Watcher watcher(path);
+    const bool evicted = watcher.evict();
+    const auto probe = co_await files.open(path, {.direct = true});
+    const auto work = std::make_shared<ReadWork>();
+    work->cache_use = CacheUse::none;
+    const BlockRef block = make_block(100);
+    for (const size_t position : {0UZ, kPage + 1, page_size() - 50, kSize - 100}) {
+        const auto got = co_await file->read(position, 100, block, 0, work);
+        EXPECT_EQ(as_text({block->data(), got.value_or(0)}), bytes.substr(position, 100));
+    }
+    if (evicted && (*probe)->is_direct()) EXPECT_EQ(watcher.pages(), 0U);
+    co_return 0;
+}
+
+TEST(PosixFile, AReadOfTheDiskGoesPastPagesOfAnySize) {
+    on_a_new_file(reads_a_part_of_a_page_from_the_disk);
+}
 
 Task<int> fills_the_cache(FileSystem& files, std::string path) {
     const std::string bytes = pattern(kSize, 4);
