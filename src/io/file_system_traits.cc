@@ -14,8 +14,9 @@ FileSystemTraits file_system_traits(int descriptor) {
     if (::fstatfs(descriptor, &about) != 0) return {};
     switch (static_cast<uint32_t>(about.f_type)) {
         case EXT4_SUPER_MAGIC:
-        case XFS_SUPER_MAGIC:
-        case BTRFS_SUPER_MAGIC: return {.is_native = true, .can_replace_pages = true};
+        case XFS_SUPER_MAGIC: return {.is_native = true, .can_replace_pages = true};
+        // It takes direct writes through the cache if it compresses them, and on newer kernels also for its checksums.
+        case BTRFS_SUPER_MAGIC:
         case F2FS_SUPER_MAGIC:
         case TMPFS_MAGIC: return {.is_native = true};
         case OVERLAYFS_SUPER_MAGIC: return {.is_overlay = true, .can_replace_pages = true};

@@ -141,6 +141,27 @@ TEST(DirectIo, APeerNeverGetsWhatWasWrittenOverAMappedRange) {
     process.run(overwrites_mapped(process.on(0), directory.file("log")));
 }
 
+Task<int> keeps_what_a_socket_has_taken(Ports ports, std::string path) {
+    const Buffer content = pattern(20'000, 7);
+    const auto file = (co_await ports.files.open(path, {.write = true, .create = true})).value();
+    (void)co_await file->write(0, content);
+    const auto mapped = file->map_cached(0, content.size());
+    Pair pair = co_await connected(ports);
+    const Status in_socket = co_await pair.server->write(mapped.value_or(content));
+    EXPECT_TRUE(in_socket);
+    const auto cut = co_await file->truncate_mapped(5000);
+    EXPECT_TRUE(cut);
+    const auto received = co_await read_exactly(*pair.client, content.size());
+    EXPECT_TRUE(received.value() == content);
+    co_return 0;
+}
+
+TEST(PosixFile, MapsARangeOnlyWhereATruncationCannotChangeIt) {
+    const TemporaryDirectory directory("/var/tmp");
+    Process process;
+    process.run(keeps_what_a_socket_has_taken(process.on(0), directory.file("log")));
+}
+
 Task<int> removes_mapped(Ports ports, std::string path) {
     const auto& stats = dynamic_cast<const SendfileStats&>(ports.files);
     const Buffer content = pattern(300'000, 7);
