@@ -43,6 +43,7 @@ class Flags(unittest.TestCase):
         self.assertEqual(levels(lines), {"-O1", "-O2"})
         for line in lines:
             self.assertRegex(line, "-fstack-protector-strong.*-D_FORTIFY_SOURCE=2")
+            self.assertRegex(line, " -fcf-protection | -mbranch-protection=standard ")
             self.assertNotRegex(line, "PLANTED_BUGS| -w | -Werror ")
 
     def test_the_build_type_is_obeyed(self):
