@@ -42,11 +42,12 @@ def supported_features(directory):
         return interfaces.feature_names(interfaces.api_versions(cluster), settings)
 
 
-def write_data(count, how, features, directory):
-    """Returns the contents, which are checked against what the release acknowledged, and any flaw."""
+def write_data(count, how, features, directory, expiry_ms=60_000):
+    """Returns the contents, which are checked against what the release acknowledged, and any flaw.
+    An open transaction times out after `expiry_ms`, which must be longer than this function takes."""
     basic = "SaslHandshake" not in features
     with Deployment(directory, count, features=features, basic=basic, host=RECORDED_HOST) as cluster:
-        workload = subjects.write(cluster, expiry_ms=60_000)  # Longer than the wait below.
+        workload = subjects.write(cluster, expiry_ms=expiry_ms)
 
         def is_settled():
             expect(not archive.files_with(directory, "*/compacted-0/*.log", b"superseded"), "nothing was compacted")
@@ -65,10 +66,15 @@ def write_data(count, how, features, directory):
             eventually(lambda: backup.expect_complete(cluster, topics))
         cluster.kill() if how == "killed" else cluster.stop()
     assert len(list(directory.glob("node-1/orders-0/*.log"))) > 2, "orders-0 has too few segments"
-    if remote_store.FEATURE in features:
-        remote_store.check_files(directory, how)
     lines = [text for text in settled if text in lines] + sorted(lines.difference(settled))
     return lines, find_flaw(directory, how, lines)
+
+
+def write_data_of_every_format(count, how, features, directory):
+    written = write_data(count, how, features, directory)
+    if remote_store.FEATURE in features:
+        remote_store.check_files(directory, how)
+    return written
 
 
 def write_incident(incident, directory):
@@ -204,7 +210,7 @@ def main():
     sizes = {"one-node": 1, "three-nodes": 3} if "DescribeQuorum" in features else {"one-node": 1}
     for size, count in sizes.items():
         for how in ("stopped", "killed"):
-            write = functools.partial(write_data, count, how, features)
+            write = functools.partial(write_data_of_every_format, count, how, features)
             record_data(folder, f"{size}-{how}", subjects.heading(features), write)
         if remote_store.FEATURE in features:
             record_backup(folder, f"{size}-stopped", features)

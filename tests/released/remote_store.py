@@ -80,6 +80,7 @@ def check_files(directory, how):
     """A kill leaves the remote part in a journal, and a stop leaves it in a catalogue."""
     assert is_only_in_store(directory), "no segment is only in the remote store"
     files, header = ("journal", rb"OTTLAJ01.{36}(..)") if how == "killed" else ("catalogue", rb"OTTLACAT(..)")
-    data = b"".join(path.read_bytes() for path in directory.glob(f"node-1/.ottla-{files}-*"))
+    paths = archive.state_files(directory, f"{files}-*")
+    data = b"".join(path.read_bytes() for path in paths if path.is_relative_to(directory / "node-1"))
     versions = {int.from_bytes(found) for found in re.findall(header, data, re.DOTALL)}
     assert max(versions) >= TIERED_FORMAT, f"the {files}s have the versions {versions}"
