@@ -27,7 +27,8 @@ Task<> FullDisks::measure_one(std::string path,
                               int64_t reserve_bytes,
                               [[maybe_unused]] Gate::Pass inside) {
     health::Disk disk{.directory = path, .reserve_bytes = reserve_bytes};
-    if (const Result<DiskSpace> space = co_await files_.space(path)) {
+    const Result<DiskSpace> space = co_await files_.space(path);
+    if (space) {
         disk.total_bytes = static_cast<int64_t>(std::min<uint64_t>(space->size, INT64_MAX));
         disk.free_bytes = static_cast<int64_t>(std::min<uint64_t>(space->free, INT64_MAX));
     }
