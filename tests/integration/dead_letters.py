@@ -13,9 +13,11 @@ def values(node, topic):
 class DeadLetters:
     """`counts` has the number of records for each topic."""
 
-    def __init__(self, cluster, group, counts, partitions=1):
+    def __init__(self, cluster, group, counts, partitions=1, queue_partitions=1):
         self.node, self.counts, queue = cluster.nodes[0], counts, f"dlq.{group}"
-        cli(self.node, "topic", "create", queue, "--config", "errors.deadletterqueue.group.enable=true")
+        self.queue = queue
+        cli(self.node, "topic", "create", queue, "--partitions", str(queue_partitions),
+            "--config", "errors.deadletterqueue.group.enable=true")
         cli(self.node, "config", "alter", "group", group, "--set=share.auto.offset.reset=earliest",
             f"--set=errors.deadletterqueue.topic.name={queue}")
         for topic, count in counts.items():
@@ -23,7 +25,10 @@ class DeadLetters:
             cli(self.node, "produce", topic, "--key-separator", ":",
                 stdin=b"".join(b"%d:%d\n" % (number, number) for number in range(count)))
             cli(self.node, "consume", topic, "--share", "--group", group, "--reject", "--max-messages", str(count))
-        wait_until(lambda: ask(self.node, "topic", "describe", queue)[0]["log_end"] == sum(counts.values()))
+        wait_until(lambda: self.written() == sum(counts.values()))
+
+    def written(self):
+        return sum(row["log_end"] for row in ask(self.node, "topic", "describe", self.queue))
 
     def copies(self, topic):
         """How many records were sent back how often."""

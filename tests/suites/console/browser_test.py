@@ -15,7 +15,7 @@ import unittest
 import tiered
 from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
 from certificate_pages import Certificates  # noqa: F401
-from change_pages import Flow, Previews, Redrives, Rights  # noqa: F401
+from change_pages import Flow, Previews, Rights  # noqa: F401
 from console_client import AUTHORIZER, Node, SecuredCluster
 from coordinator_failure_test import write_malformed
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
@@ -24,6 +24,7 @@ from load_views_test import SMALL, create_queue, make_dead_letters
 from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
 from playwright.sync_api import expect
+from redrive_pages import LongRedrives, Redrives  # noqa: F401
 from restart_pages import Restarts  # noqa: F401
 from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
 from view_pages import ChartsAfterAStart, DeadSource, NothingLeftOut, OldData, Reach, RevokedRights  # noqa: F401

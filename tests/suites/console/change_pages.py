@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Previews, outcomes, redrives and rights on three nodes. browser_test.py runs these tests."""
+"""Previews, outcomes and rights on three nodes. browser_test.py runs these tests."""
 import collections
 import contextlib
-import itertools
 import json
 import re
 import urllib.request
 
 from browser import setUpModule  # noqa: F401
 from console_client import AUTHORIZER, Console, SecuredCluster
-from dead_letters import DeadLetters
 from harness import cli, free_port
 from local_cluster import ask, wait_until
 from messages import Connection
@@ -466,101 +464,6 @@ class Previews(Changes):
         self.preview(["users"], "Change password: strong", {"Password": "new", "Password again": "new"}, "16,384")
         self.confirm("Save")
         self.assertEqual(ask(self.node, "user", "list"), before)
-
-
-class Redrives(Changes):
-    # The delay is longer than the page waits for a call. With this minimum, the lock of a dead redrive lasts 45 s.
-    settings = ("group.initial.rebalance.delay.ms=20000", "group.min.session.timeout.ms=45000",
-                "share.coordinator.state.topic.num.partitions=1")
-
-    def test_a_failure_that_is_known_repeats_nothing(self):
-        letters = DeadLetters(self.cluster, "known", {"known.a": 3, "known.b": 2})
-        self.do("config", "alter", "topic", "known.b", "--set", "min.insync.replicas=3")
-        self.open(self.node)
-        self.preview(["groups", "known"], "Redrive", {}, "Send 5 records")
-        self.take_down(self.cluster.nodes[2])
-        wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 2)
-        self.press("Send 5 records")
-        self.ends(PARTLY, "in-sync replicas", "Not done: the other 2 records.")
-        self.preview(["groups", "known"], "Redrive", {})
-        self.ends(NOTHING, "would be refused by known.b-0", "min.insync.replicas")
-        self.cluster.nodes[2].start()
-        wait_until(lambda: len(self.column("isr_ids", "topic", "describe", "known.b")[0]) == 3)
-        self.preview(["groups", "known"], "Redrive", {})
-        self.confirm("Send 2 records")
-        letters.assert_each_sent_once()
-
-    def test_the_preview_refuses_what_a_topic_would_and_names_what_may_repeat(self):
-        letters = DeadLetters(self.cluster, "fit", {"fit.a": 30, "fit.b": 2})
-        self.open(self.node)
-        # One record of fit.a fits, but not all in one batch.
-        self.do("config", "alter", "topic", "fit.a", "--set", "max.message.bytes=120")
-        self.do("config", "alter", "topic", "fit.b", "--set", "max.message.bytes=65")
-        self.preview(["groups", "fit"], "Redrive", {}, "Only 30 of 32 records can be sent now", "fit.b-0")
-        self.press("Send 30 of 32 records")
-        self.ends(PARTLY, "Done: 30 of 32 records.")
-        self.preview(["groups", "fit"], "Redrive", {})
-        self.ends(NOTHING, "would be refused by fit.b-0", "max.message.bytes")
-        self.do("config", "alter", "topic", "fit.b", "--unset", "max.message.bytes",
-                "--set", "confluent.value.schema.validation=true")
-        self.preview(["groups", "fit"], "Redrive", {})
-        self.ends(NOTHING, "would be refused by fit.b-0", "does not begin with a schema id")
-        self.do("config", "alter", "topic", "fit.b", "--unset", "confluent.value.schema.validation")
-
-        # This is the position of a redrive that has died while it sent the first record of fit.b.
-        position = {"partitionIndex": 0, "committedOffset": 0, "committedMetadata": "redrive-1 32 0 1 0 fit.b"}
-        commit = {"groupId": "fit.redrive", "topics": [{"name": "dlq.fit", "partitions": [position]}]}
-        for node in (1, 2, 3):  # One is the coordinator.
-            Console(self.node.admin).call("OffsetCommit", commit, node)
-        self.preview(["groups", "fit"], "Redrive", {}, "may have sent the record at offset 0 of fit.b-0 already")
-        self.confirm("Send 2 records")
-        self.ends("Done", "may have repeated: the record at offset 0 of fit.b-0")
-        letters.assert_each_sent_once()
-
-    def test_the_dead_letters_of_more_partitions_than_a_window_has_are_each_sent_once(self):
-        letters = DeadLetters(self.cluster, "wide", {"wide.a": 200}, partitions=40)
-        self.open(self.node)
-        sent = 0
-        while sent < 200:  # On a busy machine, a preview covers only a part.
-            self.preview(["groups", "wide"], "Redrive", {})
-            verb = self.page.get_by_role("button", name=re.compile("^Send ")).inner_text()
-            self.confirm(verb)
-            sent += int(verb.split()[1])
-        letters.assert_each_sent_once()
-
-    def test_a_lost_response_repeats_nothing(self):
-        letters = DeadLetters(self.cluster, "lost", {"lost.a": 3})
-        self.open(self.node)
-        for kind in ("fail", "lose"):
-            self.preview(["groups", "lost"], "Redrive", {})
-            self.fault("Redrive", kind)
-            self.press("Send 3 records")
-            self.ends(UNKNOWN, "names the records that may repeat")
-        # If the call ran out of time before its end, it has kept the lock, and the second try sends the rest.
-        wait_until(lambda: cli(self.node, "group", "redrive", "lost", "--execute", check=False).returncode == 0)
-        self.preview(["groups", "lost"], "Redrive", {}, "There are no such dead letters")
-        letters.assert_each_sent_once()
-
-    def test_a_running_redrive_shows_its_progress_and_a_second_is_refused_until_the_first_has_died(self):
-        letters = DeadLetters(self.cluster, "long", {"long.a": 3000, "long.b": 3000})
-        page = self.open(self.node)
-        self.preview(["groups", "long"], "Redrive", {})
-        # The lock takes longer than a call works, so the first call sends only a part.
-        calls = itertools.count()
-        held = self.fault("Redrive", "hang", when=lambda _: next(calls) > 0)
-        page.get_by_role("button", name=re.compile("^Send ")).click()
-        held.wait()
-        page.keyboard.press("Escape")
-        self.see(re.compile(r"[1-9][\d,]* of [\d,]+ records"), within=".outcomes")
-        self.page.get_by_role("button", name="Redrive", exact=True).click()
-        self.fill({}, "Preview", "Another redrive of this group is running. If it has died, try again in 45 s.")
-        second = cli(self.node, "group", "redrive", "long", "--execute", check=False)
-        self.assertRegex(second.stderr, b"another redrive is running.* try again in 45 s")
-        self.screenshots("redrive-refused")
-        page.close()
-        wait_until(lambda: b"is running" not in self.do("group", "redrive", "long").stderr, limit=120)
-        self.do("group", "redrive", "long", "--execute")
-        letters.assert_each_sent_once()
 
 
 class Rights(Changes):

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialog that sends a share group's dead letters back to their topics.
 
-import { ApiError, call } from "./api.js";
+import { ApiError, Cluster, call, keyOf } from "./api.js";
 import { openChange } from "./change.js";
 import { count, plural, sum } from "./format.js";
 import { InputError } from "./input.js";
+import { recordsText } from "./record_count.js";
 import { onGroup, onTopic } from "./rights.js";
 import { definitions, field, notice, select } from "./widgets.js";
 
@@ -24,6 +25,12 @@ import { definitions, field, notice, select } from "./widgets.js";
  * @property {Message[]} ends
  * @property {Message[]} counts
  * @property {Message[]} letters
+ */
+/**
+ * What a redrive covers.
+ * @typedef {object} Scope
+ * @property {Message[]} ends by partition of the dead-letter topic
+ * @property {number} unchecked at most so many dead letters before these ends were not read by the preview
  */
 
 /** @type {Record<string, string>} */
@@ -46,20 +53,86 @@ export function rightToRedrive(group) {
   return onGroup("Read", `${group}.redrive`);
 }
 
-/** @param {Report} report */
-function redrivePreview(report) {
+/**
+ * The offsets of these groups in the topic, by partition. They only tighten a bound, so a failure does no harm.
+ * @param {Cluster} cluster
+ * @param {string[]} groups
+ * @param {string} topic
+ */
+async function furthestOffsets(cluster, groups, topic) {
+  const responses = await cluster.onAll("OffsetFetch", {
+    groups: groups.map((groupId) => ({ groupId, topics: null })),
+  });
+  /** @type {Map<number, number>} */
+  const offsets = new Map();
+  for (const { name, partitions } of responses.flatMap(({ result }) => result.groups).flatMap(({ topics }) => topics)) {
+    for (const { partitionIndex, committedOffset } of name === topic ? partitions : [])
+      offsets.set(partitionIndex, Math.max(committedOffset, offsets.get(partitionIndex) ?? 0));
+  }
+  return offsets;
+}
+
+/**
+ * Extends a preview that ran out of time to the present ends of the dead-letter topic.
+ * @param {Report} planned
+ * @param {ReturnType<typeof import("./api.js").partitionsOf>} partitions of that topic
+ * @param {string[]} positionGroups
+ * @returns {Promise<Scope>}
+ */
+async function wholeTopic(planned, partitions, positionGroups) {
+  const cluster = new Cluster();
+  const [starts, ends, redriven] = await Promise.all([
+    cluster.offsets(partitions, -2),
+    cluster.offsets(partitions, -1),
+    furthestOffsets(new Cluster(), positionGroups, planned.topic),
+  ]);
+  const read = new Map(planned.ends.map(({ partition, end }) => [partition, end]));
+  /** @type {Scope} */
+  const scope = { ends: [], unchecked: 0 };
+  for (const where of partitions) {
+    const { partition } = where;
+    const [start, end] = [starts.get(keyOf(where)), ends.get(keyOf(where))];
+    if (start === undefined || end === undefined) throw new ApiError(`The partition ${keyOf(where)} is offline.`);
+    const unchecked = Math.max(0, end - Math.max(start, read.get(partition) ?? 0, redriven.get(partition) ?? 0));
+    if (unchecked > 0 || read.has(partition)) scope.ends.push({ partition, end });
+    scope.unchecked += unchecked;
+  }
+  return scope;
+}
+
+/**
+ * "9 records", or "at most 12 records".
+ * @param {Report} planned
+ * @param {Scope} scope
+ */
+function wantedText(planned, { unchecked }) {
+  return recordsText([{ records: total(planned, "records") + unchecked, isExact: unchecked === 0 }]);
+}
+
+/**
+ * @param {Report} report
+ * @param {Scope} scope
+ */
+function redrivePreview(report, scope) {
   const missing = total(report, "missing");
   return [
     report.checkError !== "" &&
       notice(
         "bad",
-        `Only ${count(report.accepted)} of ${plural(total(report, "records"), "record")} can be sent now`,
+        `Only ${count(report.accepted)} of ${wantedText(report, scope)} can be sent now`,
         `The redrive would stop at a refusal by ${report.checkError}. The rest stays for the next one.`,
       ),
     definitions(
       report.counts.map(({ topic, cause, records }) => [`${CAUSES[cause]}, to ${topic}`, plural(records, "record")]),
       "even",
     ),
+    scope.unchecked > 0 &&
+      notice(
+        "info",
+        `The preview has counted ${count(total(report, "records"))} of ${wantedText(report, scope)}`,
+        "The other dead letters were not checked. They may belong to other topics, and those of other groups or " +
+          "causes are skipped. The redrive covers all that exist now.",
+      ),
     notice(
       "warn",
       "Every group of these topics reads them again",
@@ -74,9 +147,22 @@ function redrivePreview(report) {
         "They are deleted, and their dead letters have no copy.",
       ),
     report.aborted > 0 && notice("info", `${plural(report.aborted, "record")} of aborted transactions will be skipped`),
-    !report.isComplete &&
-      notice("info", "There are more dead letters", "Redrive again for the next ones, or use ottla group redrive."),
   ];
+}
+
+/**
+ * What a finished redrive has skipped, for one whose preview could not tell.
+ * @param {Report[]} reports of its calls
+ */
+function skippedText(reports) {
+  const skipped = (/** @type {number[]} */ numbers, /** @type {string} */ why) => {
+    // A call that pauses leaves some of what it has skipped to the next one, which counts it again.
+    const isExact = numbers.filter((number) => number > 0).length === 1;
+    return sum(numbers) > 0 ? ` Skipped ${recordsText([{ records: sum(numbers), isExact }])} ${why}.` : "";
+  };
+  const missing = reports.map((report) => total(report, "missing"));
+  const aborted = reports.map((report) => report.aborted);
+  return skipped(missing, "with neither an original nor a copy") + skipped(aborted, "of aborted transactions");
 }
 
 /**
@@ -84,31 +170,39 @@ function redrivePreview(report) {
  * @param {import("./change.js").Tally} tally
  * @param {{group: string, cause: string}} choice
  * @param {Report} planned
+ * @param {Scope} scope
  */
-async function sendBack(tally, choice, planned) {
+async function sendBack(tally, choice, planned, scope) {
   const run = Array.from(crypto.getRandomValues(new Uint32Array(2)), (part) => part.toString(16)).join("");
-  const params = { ...choice, topic: planned.topic, ends: planned.ends, run };
-  const wanted = total(planned, "records");
-  /** @type {string[]} */
-  const repeats = [];
+  const params = { ...choice, topic: planned.topic, ends: scope.ends, run };
+  const counted = total(planned, "records");
+  const wanted = counted + scope.unchecked;
+  const isExact = scope.unchecked === 0;
+  /** @type {Report[]} */
+  const reports = [];
   let sent = 0;
-  const rest = () => `the ${sent > 0 ? "other " : ""}${plural(wanted - sent, "record")}`;
-  for (let isComplete = false; !isComplete; ) {
-    tally.showProgress(`Sent ${count(sent)} of ${plural(wanted, "record")}. It goes on while this tab is open.`);
+  const progress = () => `${count(sent)} of ${wantedText(planned, scope)}`;
+  const rest = () =>
+    `the ${sent > 0 ? "other " : ""}${isExact ? plural(wanted - sent, "record") : `records (at most ${count(wanted - sent)})`}`;
+  while (!reports.at(-1)?.isComplete) {
+    tally.showProgress(`Sent ${progress()}. It goes on while this tab is open.`);
     /** @type {Report} */
     const report = await tally.send("Redrive", params, { parts: [rest()], results: () => [] });
+    reports.push(report);
     sent += total(report, "records");
-    if (sent > 0) tally.done = [`${count(sent)} of ${plural(wanted, "record")}`];
+    if (sent > 0) tally.done = [progress()];
     tally.parts = new Set(sent < wanted ? [report.unrecorded ? `the rest of ${rest()}` : rest()] : []);
-    if (report.repeats) repeats.push(report.repeats);
     if (report.unrecorded) tally.unknown.push(`${report.unrecorded}, which may repeat`);
     if (report.errorCode) throw new ApiError(report.errorMessage || "The redrive has failed.");
-    isComplete = report.isComplete;
   }
+  if (sent === 0 && counted > 0) throw new ApiError("The records were sent or deleted since the preview.");
   const fewer = sent < wanted ? ` The other ${count(wanted - sent)} were sent or deleted since the preview.` : "";
-  if (sent === 0 && wanted > 0) throw new ApiError("The records were sent or deleted since the preview.");
+  const others = isExact
+    ? fewer
+    : `${skippedText(reports)} Dead letters that arrived after the preview stay for the next redrive.`;
+  const repeats = reports.map((report) => report.repeats).filter(Boolean);
   const repeated = repeats.length > 0 ? ` These may have repeated: ${repeats.join(", and ")}.` : "";
-  return { text: `Sent ${plural(sent, "record")} again.${fewer}${repeated}` };
+  return { text: `Sent ${plural(sent, "record")} again.${others}${repeated}` };
 }
 
 /**
@@ -131,17 +225,22 @@ export function redrive(group, chosen, onEnd) {
       );
     if (planned.isComplete && planned.counts.length === 0) throw new InputError("There are no such dead letters.");
     const topics = [...new Set(planned.counts.filter(({ records }) => records > 0).map(({ topic }) => topic))];
+    const positionGroup = [group, "redrive", cause].filter(Boolean).join(".");
     await basis.need(
       rightToRedrive(group),
-      onGroup("Read", [group, "redrive", cause].filter(Boolean).join(".")),
+      onGroup("Read", positionGroup),
       ...topics.map((topic) => onTopic("Write", topic)),
     );
     if (checkError && accepted === 0) throw new ApiError(`The records would be refused by ${checkError}`);
-    await basis.partitions(...new Set([planned.topic, ...topics]));
+    const partitions = await basis.partitions(...new Set([planned.topic, ...topics]));
+    const ofLetters = partitions.filter(({ topic }) => topic === planned.topic);
+    const scope = planned.isComplete
+      ? { ends: planned.ends, unchecked: 0 }
+      : await wholeTopic(planned, ofLetters, [...new Set([`${group}.redrive`, positionGroup])]);
     return {
-      verb: `Send ${checkError ? `${count(accepted)} of ` : ""}${plural(total(planned, "records"), "record")}`,
-      preview: redrivePreview(planned),
-      apply: (tally) => sendBack(tally, { group, cause }, planned),
+      verb: `Send ${checkError ? `${count(accepted)} of ` : ""}${wantedText(planned, scope)}`,
+      preview: redrivePreview(planned, scope),
+      apply: (tally) => sendBack(tally, { group, cause }, planned, scope),
       ifUnknown: "The next redrive skips what was sent, and its preview names the records that may repeat.",
     };
   };
