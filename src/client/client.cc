@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/backoff.h"
+#include "client/race.h"
 #include "ottla/settings.h"
 #include "protocol/find_coordinator.h"
 
@@ -16,6 +17,13 @@ namespace {
 
 /// For an address that is not the last one to try.
 constexpr Duration kConnectPatience = std::chrono::seconds(3);
+/// How long a connect runs alone before the next address is tried too, which is often connected already.
+constexpr Duration kHeadStart = std::chrono::milliseconds(100);
+/// The same before any broker is known, when the order of the bootstrap servers matters.
+constexpr Duration kBootstrapHeadStart = std::chrono::seconds(1);
+/// How long a broker may be silent before the client asks another one.
+constexpr Duration kSilence = std::chrono::milliseconds(500);
+constexpr int kMaxBrokersAsked = 4;
 
 /// The answer of every version in the shape of the newest.
 protocol::FindCoordinatorResponse::Coordinator first_of(
@@ -31,6 +39,98 @@ protocol::FindCoordinatorResponse::Coordinator first_of(
 
 std::string_view request_key_kind(Coordinated what) {
     return what == Coordinated::group ? "group" : "transactional id";
+}
+
+/// For a request that may be repeated. A connection whose peer has vanished looks open, so a late response makes
+/// `turn` advance, and the request also goes to the next broker.
+template <class Request>
+Task<Result<typename Request::Response>> ask_any(Client& client,
+                                                 size_t& turn,
+                                                 Request request,
+                                                 Instant deadline) {
+    Runtime& runtime = client.runtime();
+    Race<typename Request::Response> race(runtime);
+    CO_TRY(Connection* const first, co_await client.any(deadline));
+    race.start(first->call(request, deadline));
+    std::vector<const Connection*> asked{first};
+    Duration delay = kSilence;
+    for (int count = 1; count < kMaxBrokersAsked; ++count, delay *= 2) {
+        const bool is_decided = co_await race.wait(runtime.now() + delay);
+        if (is_decided || runtime.now() + kSilence >= deadline) break;
+        ++turn;
+        const auto next = co_await client.any(deadline);
+        if (!next || race.winner() || std::ranges::find(asked, *next) != asked.end()) continue;
+        asked.push_back(*next);
+        race.start((*next)->call(request, deadline));
+    }
+    (void)co_await race.wait(kNever);
+    co_return race.take();
+}
+
+/// Connects to a leader or coordinator. One that does not respond may have lost that role, so `locate` is asked
+/// meanwhile who has it now, and `id` follows.
+template <class Locate>
+Task<Result<Connection*>> connect_to_current(Client& client,
+                                             BrokerId& id,
+                                             Locate& locate,
+                                             Instant deadline) {
+    Runtime& runtime = client.runtime();
+    std::optional<Race<Connection*>> race;
+    race.emplace(runtime).start(client.broker(id, deadline));
+    while (true) {
+        const bool is_decided = co_await race->wait(runtime.now() + kSilence);
+        if (is_decided) break;
+        // A request that times out ends its connection, which others use too.
+        if (runtime.now() + kSilence >= deadline) continue;
+        const Result<BrokerId> current = co_await locate();
+        if (!current || *current == id) continue;
+        id = *current;
+        race.emplace(runtime).start(client.broker(id, deadline));
+    }
+    if (!race->winner()) co_return race->take();
+    co_return co_await client.broker(id, deadline);  // The winner's pointer may be outdated by now.
+}
+
+Task<Result<BrokerId>> leader_of(Client& client,
+                                 std::string name,
+                                 int32_t partition,
+                                 Instant deadline) {
+    CO_TRY(const Topic found, co_await client.topic(name, false, deadline));
+    const auto leader = found.leaders.find(partition);
+    if (leader == found.leaders.end()) {
+        co_return fail(ErrorCode::unknown_topic_or_partition,
+                       fmt::format("topic {} has no partition {}", name, partition));
+    }
+    if (leader->second == kNoBroker) {
+        client.forget(name);
+        co_return fail(ErrorCode::leader_not_available,
+                       fmt::format("{}-{} has no leader", name, partition));
+    }
+    co_return leader->second;
+}
+
+/// Adds the coordinator's address to `brokers`.
+Task<Result<BrokerId>> coordinator_of(Client& client,
+                                      size_t& turn,
+                                      std::map<BrokerId, Endpoint>& brokers,
+                                      Coordinated what,
+                                      std::string key,
+                                      Instant deadline) {
+    ++turn;  // Nobody says whether the answer before was right: not the same broker twice.
+    protocol::FindCoordinatorRequest request;
+    request.key = key;
+    request.key_type = static_cast<int8_t>(what);
+    request.coordinator_keys = {key};
+    CO_TRY(auto answer, co_await ask_any(client, turn, std::move(request), deadline));
+    const auto found = first_of(answer);
+    const auto code = static_cast<ErrorCode>(found.error_code);
+    if (code != ErrorCode::none) {
+        co_return fail(
+            code, fmt::format("cannot find the coordinator for {} {}: {}", request_key_kind(what),
+                              key, found.error_message.value_or(std::string(name_of(code)))));
+    }
+    brokers[BrokerId{found.node_id}] = {found.host, static_cast<uint16_t>(found.port)};
+    co_return BrokerId{found.node_id};
 }
 
 }  // namespace
@@ -50,18 +150,26 @@ std::vector<Endpoint> Client::addresses() const {
 
 Task<Result<Connection*>> Client::any(Instant deadline) {
     const std::vector<Endpoint> all = addresses();
-    Error last{ErrorCode::connection_refused, {}};
-    for (size_t left = all.size(); left > 0; --left) {
+    const size_t first = turn_;
+    const Duration head_start = brokers_.empty() ? kBootstrapHeadStart : kHeadStart;
+    Race<Connection*> race(runtime());
+    for (size_t tried = 0; tried < all.size() && !race.winner(); ++tried) {
+        const size_t left = all.size() - tried;
         const Instant now = runtime().now();
         const Duration share = (deadline - now) / static_cast<int64_t>(left);
         const Instant until = left == 1 ? deadline : now + std::min(share, kConnectPatience);
-        auto connection = co_await connections_.to(all[turn_ % all.size()], until);
-        if (connection) co_return *connection;
-        last = connection.error();
-        ++turn_;
+        race.start(connections_.to(all[(first + tried) % all.size()], until));
+        const Instant next_start = left == 1 ? kNever : now + head_start;
+        (void)co_await race.wait(next_start);
     }
+    if (const auto winner = race.winner()) {
+        if (*winner > 0) turn_ = first + *winner;
+        // The winner's pointer may be outdated by now.
+        co_return co_await connections_.to(all[(first + *winner) % all.size()], deadline);
+    }
+    Error last = race.take().error();
     if (last.code == ErrorCode::sasl_authentication_failed) {
-        const Endpoint& tried = all[(turn_ - 1) % all.size()];
+        const Endpoint& tried = all[(first + all.size() - 1) % all.size()];
         co_return fail(last.code,
                        fmt::format("{} rejected the login: {}", to_string(tried), last.detail));
     }
@@ -117,11 +225,10 @@ void Client::forget(const std::string& topic) {
 Task<Result<Topic>> Client::topic(std::string name, bool create, Instant deadline) {
     const auto cached = topics_.find(name);
     if (cached != topics_.end() && cached->second.is_fresh) co_return cached->second.topic;
-    CO_TRY(Connection * connection, co_await any(deadline));
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = create;
     request.topics.emplace().push_back({.name = name});
-    CO_TRY(auto metadata, co_await connection->call(std::move(request), deadline));
+    CO_TRY(auto metadata, co_await ask_any(*this, turn_, std::move(request), deadline));
     learn(metadata);
     const auto found = topics_.find(name);
     if (found != topics_.end() && found->second.is_fresh) co_return found->second.topic;
@@ -132,25 +239,18 @@ Task<Result<Topic>> Client::topic(std::string name, bool create, Instant deadlin
 }
 
 Task<Result<Connection*>> Client::leader(std::string name, int32_t partition, Instant deadline) {
-    CO_TRY(const Topic found, co_await topic(name, false, deadline));
-    const auto leader = found.leaders.find(partition);
-    if (leader == found.leaders.end()) {
-        co_return fail(ErrorCode::unknown_topic_or_partition,
-                       fmt::format("topic {} has no partition {}", name, partition));
-    }
-    if (leader->second == kNoBroker) {
+    CO_TRY(BrokerId id, co_await leader_of(*this, name, partition, deadline));
+    const auto locate = [&] {
         forget(name);
-        co_return fail(ErrorCode::leader_not_available,
-                       fmt::format("{}-{} has no leader", name, partition));
-    }
-    co_return co_await broker(leader->second, deadline);
+        return leader_of(*this, name, partition, deadline);
+    };
+    co_return co_await connect_to_current(*this, id, locate, deadline);
 }
 
 Task<Result<std::vector<BrokerId>>> Client::brokers(Instant deadline) {
-    CO_TRY(Connection * connection, co_await any(deadline));
     protocol::MetadataRequest request;
     request.topics.emplace();
-    CO_TRY(auto metadata, co_await connection->call(std::move(request), deadline));
+    CO_TRY(auto metadata, co_await ask_any(*this, turn_, std::move(request), deadline));
     learn(metadata);
     std::vector<BrokerId> ids;
     for (const auto& broker : metadata.brokers) ids.emplace_back(broker.node_id);
@@ -171,26 +271,10 @@ Task<Result<Coordinator>> Client::coordinator(Coordinated what, std::string key,
 Task<Result<Coordinator>> Client::find_coordinator(Coordinated what,
                                                    std::string key,
                                                    Instant deadline) {
-    ++turn_;  // Nobody says whether the answer before was right: not the same broker twice.
-    CO_TRY(Connection * asked, co_await any(deadline));
-    protocol::FindCoordinatorRequest request;
-    request.key = key;
-    request.key_type = static_cast<int8_t>(what);
-    request.coordinator_keys = {key};
-    CO_TRY(auto answer, co_await asked->call(std::move(request), deadline));
-    const auto found = first_of(answer);
-    const auto code = static_cast<ErrorCode>(found.error_code);
-    if (code != ErrorCode::none) {
-        co_return fail(
-            code, fmt::format("cannot find the coordinator for {} {}: {}", request_key_kind(what),
-                              key, found.error_message.value_or(std::string(name_of(code)))));
-    }
-    Coordinator coordinator{.id = BrokerId{found.node_id},
-                            .endpoint = {found.host, static_cast<uint16_t>(found.port)},
-                            .connection = nullptr};
-    brokers_[coordinator.id] = coordinator.endpoint;
-    CO_TRY(coordinator.connection, co_await broker(coordinator.id, deadline));
-    co_return coordinator;
+    const auto locate = [&] { return coordinator_of(*this, turn_, brokers_, what, key, deadline); };
+    CO_TRY(BrokerId id, co_await locate());
+    CO_TRY(Connection* const connection, co_await connect_to_current(*this, id, locate, deadline));
+    co_return Coordinator{.id = id, .endpoint = brokers_.at(id), .connection = connection};
 }
 
 Result<std::vector<Endpoint>> parse_bootstrap(std::string_view text) {

@@ -218,7 +218,7 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll_leader(BrokerId leader,
                                                                 Duration wait) {
     const Instant deadline = client_.runtime().now() + wait + kAnswerSlack;
     CO_TRY(const Topic topic, co_await client_.topic(topic_, false, deadline));
-    CO_TRY(Connection * connection, co_await client_.broker(leader, deadline));
+    CO_TRY(Connection * connection, co_await client_.leader(topic_, partitions.front(), deadline));
     auto request = request_for(partitions, topic, wait);
     const int16_t at_most = topic.id.is_zero() ? kFirstFetchWithTopicId - 1 : 32767;
     CO_TRY(auto answer, co_await connection->call(request, deadline, at_most));

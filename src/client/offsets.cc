@@ -78,7 +78,10 @@ Task<Result<Found>> ask_once(Client& client,
     Found found;
     for (auto& [leader, request] : requests) {
         request.isolation_level = static_cast<int8_t>(isolation);
-        CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
+        const auto& first = request.topics.front();
+        CO_TRY(
+            Connection * connection,
+            co_await client.leader(first.name, first.partitions.front().partition_index, deadline));
         CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
         CO_TRY_STATUS(take_offsets(answer, found));
     }

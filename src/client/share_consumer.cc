@@ -36,6 +36,18 @@ Entry& entry_for(std::vector<Entry>& topics, const Uuid& id) {
     return topics.back();
 }
 
+/// A share session belongs to one broker, so it cannot follow a leader that moves during the connect.
+Task<Result<Connection*>> connect_if_leader(
+    Client& client, BrokerId broker, std::string name, int32_t partition, Instant deadline) {
+    CO_TRY_STATUS(co_await client.leader(name, partition, deadline));
+    CO_TRY(const Topic topic, co_await client.topic(name, false, deadline));
+    const auto leader = topic.leaders.find(partition);
+    if (leader != topic.leaders.end() && leader->second == broker)
+        co_return co_await client.broker(broker, deadline);
+    co_return fail(ErrorCode::not_leader_or_follower,
+                   fmt::format("{}-{} has a new leader", name, partition));
+}
+
 }  // namespace
 
 ShareConsumer::ShareConsumer(Client& client, std::string group, std::vector<std::string> topics)
@@ -132,7 +144,10 @@ Task<Result<ShareConsumer::Records>> ShareConsumer::fetch(BrokerId leader,
             entry_for(request.topics, id).partitions.push_back({index, {}});
     }
     const Instant deadline = client_.runtime().now() + wait + kShareTimeout;
-    CO_TRY(Connection* const connection, co_await client_.broker(leader, deadline));
+    const auto first = *session.partitions.begin();
+    CO_TRY(
+        Connection* const connection,
+        co_await connect_if_leader(client_, leader, names_[first.first], first.second, deadline));
     CO_TRY(const auto response, co_await connection->call(std::move(request), deadline));
     CO_TRY_STATUS(status_of(response.error_code, response.error_message));
     Records records;

@@ -72,11 +72,11 @@ Status check_partition(const client::Topic& topic, int32_t partition) {
 
 Task<Status> flush_requests(Session session, client::Topic topic) {
     CO_TRY(topic, co_await session.client.topic(topic.name, false, session.deadline()));
-    std::set<BrokerId> leaders;
-    for (const auto& [partition, leader] : topic.leaders) leaders.insert(leader);
-    leaders.erase(kNoBroker);
-    for (const BrokerId leader : leaders) {
-        CO_TRY(auto* connection, co_await session.client.broker(leader, session.deadline()));
+    std::set<BrokerId> done{kNoBroker};
+    for (const auto& [partition, leader] : topic.leaders) {
+        if (!done.insert(leader).second) continue;
+        CO_TRY(auto* connection,
+               co_await session.client.leader(topic.name, partition, session.deadline()));
         CO_TRY_STATUS(
             co_await connection->call(protocol::ApiVersionsRequest(), session.deadline(), 2));
     }
