@@ -97,7 +97,8 @@ recovery:
 
 # Whether `helm upgrade` may restart pods while another one is not ready. That can interrupt the cluster.
 restartWhileDegraded: false
-# What `helm upgrade` may turn off or reset: tls, users, acls, remoteStorage, external, schemaRegistry or retention.
+# What `helm upgrade` may turn off or reset: tls, users, acls, remoteStorage, external, schemaRegistry, retention, or
+# size for a lower persistence.size.
 turnOff: []
 
 podDisruptionBudget:

@@ -14,6 +14,7 @@ class Rendering(unittest.TestCase):
     VARIANTS = [
         {},
         {"replicas": 1},
+        {"resources": {"requests": None, "limits": {"cpu": 2, "ephemeral-storage": "1Gi", "example.com/card": 1}}},
         {"schemaRegistry": {"enabled": True}},
         {"remoteStorage": {"location": "s3://b/p", "secretName": "s3"}, "recovery": {"restore": True}},
         {"replicas": 7, "controllers": 5, "allowNewCluster": False, "persistence": {"storageClass": "fast"}},
@@ -116,6 +117,11 @@ class Rendering(unittest.TestCase):
             self.assertIn(f" {line}\n", objects)
         self.assertNotIn("name: ZONE", objects)
 
+    def test_sizes_are_compared_in_bytes(self):
+        for size, count in (("1.5Gi", 3 << 29), ("1536Mi", 3 << 29), ("2k", 2000), ("3T", 3 * 10**12), ("512", 512)):
+            objects = helm("template", "ottla", CHART, values={"persistence": {"size": size}}).stdout.decode()
+            self.assertIn(f'volumeBytes: "{count}"', objects)
+
     def test_mistakes_are_named(self):
         for values, named in (
             ({"replicaCount": 3}, "replicaCount"),
@@ -132,6 +138,10 @@ class Rendering(unittest.TestCase):
             ({"external": {"enabled": True, "type": "LoadBalancer"}}, "external.hosts"),
             ({"persistence": {"size": "20GB"}}, "size"),
             ({"podLabels": {"team": 1}}, "team"),
+            ({"podLabels": {"app.kubernetes.io/name": "kafka"}}, "selector, which cannot change"),
+            ({"resources": {"limit": {"memory": "1Gi"}}}, "'limit'"),
+            ({"resources": {"requests": {"memroy": "1Gi"}}}, "memroy"),
+            ({"affinity": {"podAntiaffinity": {}}}, "podAntiaffinity"),
             ({"external": {"enabled": True, "type": "NodePort", "firstNodePort": 32767}}, "firstNodePort"),
         ):
             with self.subTest(values):

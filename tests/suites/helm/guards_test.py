@@ -24,6 +24,7 @@ class Mistakes(Release):
         self.assertRegex(self.refusal(config={"num.partitions": "many"}), "settings are invalid.*num.partitions")
         for values in ({"image": MISSING_IMAGE}, {"auth": {"usersSecretName": "missing"}}):
             self.assertIn("deadline exceeded", self.refusal("--timeout=15s", **values))
+            self.assertIn(b"missing", self.kubectl("describe", "pod", "ottla-upgrade-check").stdout)
         self.assertIn("clusterId cannot change", self.refusal(clusterId="4L6g3nShT-eMCtK--X86sw"))
         self.assertIn("storageClass cannot change", self.refusal(persistence={"storageClass": "other"}))
         self.deploy(config={"num.partitions": 2})
@@ -84,6 +85,81 @@ class Mistakes(Release):
             restarts = [pod["status"]["containerStatuses"][0]["restartCount"] for pod in self.brokers().values()]
             self.assertEqual(restarts, [0, 0, 0], [self.log(name, previous=True)[-400:] for name in PODS])
         self.assert_complete()
+
+
+class Settings(Release):
+    def test_a_setting_that_cannot_act_is_refused_unless_the_release_has_it(self):
+        done = self.deploy("--dry-run=server", config={"min.insync.replicas": 4}, check=False)
+        self.assertIn(b"min.insync.replicas is 4, but replicas is 3", done.stderr)
+        old = {"log.retention.hour": 72, "transaction.state.log.min.isr": 3}
+        self.deploy("--wait", chart=self.old_chart(), replicas=2, config=old)
+        for key in ("min.insync.replicas", "default.replication.factor"):
+            self.assertIn(f"{key} is 3, but replicas is 2", self.refusal(config=old | {key: 3}))
+        said = self.refusal(config=old | {"num.partition": 2})
+        self.assertRegex(said, "refused: config: num.partition is not .*; did you mean num.partitions")
+        self.deploy("--wait")
+        self.assertRegex(self.refusal(config=old | {"retention.ms": 1}), "refused: .*did you mean log.retention.ms")
+        self.deploy(config=old | {"num.partitions": 2})
+
+
+class DeletedStatefulSet(Release):
+    """As in the manual's "Grow the volumes"."""
+
+    def orphan(self):
+        self.kubectl("delete", "statefulset", "ottla", "--cascade=orphan")
+
+    def assert_guarded(self, **volumes):
+        for values, named in (
+            ({"config": {}}, "drops the values for retention"),
+            ({"schemaRegistry": {}}, "drops the values for schemaRegistry"),
+            ({"clusterId": "4L6g3nShT-eMCtK--X86sw"}, "clusterId cannot change"),
+            ({"controllers": 3, "replicas": 3}, "controllers cannot change"),
+            ({"persistence": volumes | {"storageClass": "other"}}, "storageClass cannot change"),
+            ({"persistence": volumes | {"size": "1Gi"}}, "lowers persistence.size"),
+            ({"config": self.values["config"] | {"num.partitions": "many"}}, "settings are invalid"),
+            ({"replicas": 1}, "removes broker 1"),
+        ):
+            self.assertIn(named, self.refusal(**values))
+
+    def install(self, **options):
+        self.values |= {"replicas": 2, "config": {"log.retention.hours": 720}, "schemaRegistry": {"enabled": True}}
+        self.deploy("--wait", **options)
+        self.write()
+
+    def test_the_guards_hold_and_the_volumes_grow(self):
+        self.install(persistence={"size": "1.1Gi"})
+        uids, grown = self.uids(), {"size": "50Gi"}
+        self.deploy()
+        more = self.values["config"] | {"num.partitions": 3}
+        self.assertIn("Grow the volumes", self.refusal(persistence=grown, config=more))
+        self.orphan()
+        self.assert_guarded(**grown)
+        self.deploy("--wait", persistence=grown)
+        self.wait(self.is_updated)
+        self.assertEqual(self.uids(), uids)
+        self.assertIn("another persistence.size", self.refused_rollback())
+
+        self.orphan()
+        self.delete_pods("ottla-0")
+        self.assertIn("while ottla-0 is not ready", self.refusal(config=more))
+        self.delete_pods("ottla-1", options=["--grace-period=1"])
+        self.assertIn("drops the values for schemaRegistry", self.refusal(schemaRegistry={}))
+        self.deploy("--wait", persistence={"size": "30Gi"}, turnOff=["size"])
+        self.assert_complete()
+
+    def test_the_guards_hold_for_the_last_releases_chart(self):
+        self.install(chart=self.old_chart())
+        self.orphan()
+        self.assert_guarded()
+        self.deploy(persistence={"size": "50Gi"})
+        self.wait_updated()
+        self.assert_complete()
+
+    def test_a_storage_class_of_the_last_releases_chart_is_not_forgotten(self):
+        self.deploy("--wait", chart=self.old_chart(), replicas=1, persistence={"storageClass": "local"})
+        self.orphan()
+        self.assertIn('storageClass cannot change from "local"', self.refusal(persistence={}))
+        self.deploy("--dry-run=server")
 
 
 class Readiness(Release):

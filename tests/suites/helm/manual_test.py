@@ -143,7 +143,6 @@ class BackToTheLastRelease(Release):
             self.wait_updated()
             self.assertIn("waiting 31 s", self.log("ottla-1"))
 
-        del self.values["clientDnsCacheSeconds"]
         self.deploy("--wait", chart=self.old_chart(), replicas=2, dnsCacheSeconds=1)
         self.write()
         upgrade()

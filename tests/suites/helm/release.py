@@ -86,7 +86,10 @@ class Release(unittest.TestCase):
     def deploy(self, *words, check=True, chart=CHART, **values):
         """Keeps the values for the next call, unless it fails."""
         options = ["--namespace", self.namespace, f"--timeout={TIMEOUT_SECONDS}s", *words]
-        done = helm("upgrade", "--install", "ottla", chart, *options, values=self.values | values, check=check)
+        given = self.values | values
+        if chart != CHART:
+            given.pop("clientDnsCacheSeconds", None)  # The old chart's schema lacks it.
+        done = helm("upgrade", "--install", "ottla", chart, *options, values=given, check=check)
         if done.returncode == 0:
             self.values |= values
         return done
@@ -98,11 +101,16 @@ class Release(unittest.TestCase):
         return str(self.folder / "packaging/helm/ottla")
 
     def refusal(self, *words, **values):
-        """What an upgrade that fails says, or its check. It must have changed no pod."""
-        before = self.get("statefulsets/ottla", "apis/apps/v1")["spec"]
+        """What an upgrade that fails says, or its check. It must have changed no pod and no ConfigMap."""
+
+        def state():
+            files = {one["metadata"]["name"]: one.get("data") for one in self.get("configmaps")["items"]}
+            return files, (self.get("statefulsets/ottla", "apis/apps/v1") or {}).get("spec")
+
+        before = state()
         done = self.deploy(*words, check=False, **values)
         self.assertNotEqual(done.returncode, 0)
-        self.assertEqual(self.get("statefulsets/ottla", "apis/apps/v1")["spec"], before)
+        self.assertEqual(state(), before)
         return done.stderr.decode() + self.log("ottla-upgrade-check")
 
     def refused_rollback(self, *words):

@@ -64,10 +64,22 @@ check_removed_brokers() {
         sed -E 's/.*broker:([0-9]+),state:([a-z]+),.*,replicas:([0-9]+),.*/\1 \2 \3/')
 }
 
+# A node only warns of an unknown setting. One that the release already has must not block its upgrades.
+check_new_settings() {
+    local key state rest
+    while read -r key state rest; do
+        [[ $state == unknown && "${NEW_SETTINGS-} " == *" $key "* ]] || continue
+        refuse "config: $key is not a broker setting, and would be ignored$(grep -o ' did you mean .*' <<<" $rest" | sed 's/^/;/')"
+    done </tmp/settings
+}
+
 change() {
     local gap denied
-    bash -c "$START_SCRIPT" start.sh check 2>/tmp/check.log >/dev/null ||
+    [[ ! -v FORMER_VOLUME_BYTES || $FORMER_VOLUME_BYTES == "$VOLUME_BYTES" ]] ||
+        refuse "that revision has another persistence.size, which Kubernetes would reject. Upgrade to its other values instead"
+    bash -c "$START_SCRIPT" start.sh check 2>/tmp/check.log >/tmp/settings ||
         refuse "the new settings are invalid: $(tail -n 1 /tmp/check.log)"
+    check_new_settings
     grep warning: /tmp/check.log
     # The first pod with such a certificate becomes ready, because the others do not need to connect to it yet.
     if ((REPLICAS > 1)) && denied=$(grep -m 1 'other nodes deny it' /tmp/check.log); then

@@ -6,7 +6,7 @@
 
 {{/* Not empty if the upgrade restarts the pods. */}}
 {{- define "ottla.restarts" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ottla.name" .) -}}
+{{- with include "ottla.live" . | fromJson -}}
   {{- if ne (dig "metadata" "annotations" "checksum/pod" "" .) (include "ottla.podChecksum" $) }}true{{ end -}}
 {{- end -}}
 {{- end }}
@@ -14,8 +14,7 @@
 {{/* One letter for each pod in order: R if it is ready, S if its container has only started, and otherwise a dash. */}}
 {{- define "ottla.podStates" -}}
 {{- $name := include "ottla.name" . -}}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
-{{- range until (int (min (dig "spec" "replicas" 0 $live) .Values.replicas)) -}}
+{{- range until (int (min (include "ottla.liveReplicas" .) .Values.replicas)) -}}
   {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .) -}}
   {{- $state := "-" -}}
   {{- range dig "status" "containerStatuses" list $pod -}}
@@ -31,7 +30,7 @@
 {{/* Not empty while pods of chart 0.5 or older exist, which read their settings from the ConfigMap. */}}
 {{- define "ottla.hasOldPods" -}}
 {{- $name := include "ottla.name" . -}}
-{{- range until (int (dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name))) -}}
+{{- range until (include "ottla.liveReplicas" . | int) -}}
   {{- with lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .) -}}
     {{- if not (contains "SERVER_PROPERTIES" (toJson .spec.containers)) }}true{{ end -}}
   {{- end -}}
@@ -56,24 +55,70 @@
 {{- if regexMatch "(?m)^log[.](retention[.](ms|minutes|hours)|cleanup[.]policy)=" (last .) }} retention{{ end -}}
 {{- end }}
 
-{{/* Fails for an upgrade that would cost availability, data or protection. check-hooks.yaml has what only the cluster knows. */}}
-{{- define "ottla.guards" -}}
-{{- $name := include "ottla.name" . -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
-  {{- $id := dig "metadata" "annotations" "ottla/cluster-id" "" (first .spec.volumeClaimTemplates) -}}
-  {{- if ne $id (include "ottla.clusterId" $) -}}
+{{/* The keys of `config` that the running release lacks, with spaces between them. */}}
+{{- define "ottla.newSettings" -}}
+{{- $before := printf "\n%s" (include "ottla.liveProperties" .) -}}
+{{- range $key, $_ := .Values.config -}}
+  {{- if not (contains (printf "\n%s=" $key) $before) }} {{ $key }}{{ end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+Fails for a setting that needs more brokers than there are, unless the release already runs that way. `helm template` cannot
+know that, so it is exempt: only a real cluster returns a list.
+*/}}
+{{- define "ottla.guardReplicaCounts" -}}
+{{- $replicas := int .Values.replicas -}}
+{{- $before := "" -}}
+{{- if ge $replicas (include "ottla.liveReplicas" . | int) }}{{ $before = include "ottla.liveProperties" . }}{{ end -}}
+{{- range $key, $value := .Values.config -}}
+  {{- $harm := "" -}}
+  {{- if regexMatch "^(default|offsets.topic|transaction.state.log|share.coordinator.state.topic).replication.factor$" $key -}}
+    {{- $harm = "no topic can have that many replicas" -}}
+  {{- else if and (gt $replicas 1) (regexMatch "^(min.insync.replicas|(transaction.state.log|share.coordinator.state.topic).min.isr)$" $key) -}}
+    {{- $harm = "writes would need all replicas, and fail whenever a pod restarts" -}}
+  {{- end -}}
+  {{- if and $harm (gt (int $value) $replicas) (not (has (printf "%s=%d" $key (int $value)) (splitList "\n" $before))) -}}
+    {{- if lookup "v1" "Pod" $.Release.Namespace "" -}}
+      {{- fail (printf "config: %s is %d, but replicas is %d: %s" $key (int $value) $replicas $harm) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* Kubernetes refuses a change of the claims' template, but only after Helm has changed the other objects. */}}
+{{- define "ottla.guardVolumes" -}}
+{{- with include "ottla.live" . | fromJson -}}
+  {{- $claim := first .spec.volumeClaimTemplates -}}
+  {{- $id := dig "metadata" "annotations" "ottla/cluster-id" "" $claim -}}
+  {{- if and $id (ne $id (include "ottla.clusterId" $)) -}}
     {{- fail (printf "clusterId cannot change: this cluster has %s. Is --reuse-values missing?" $id) -}}
   {{- end -}}
-  {{- $class := dig "spec" "storageClassName" "" (first .spec.volumeClaimTemplates) -}}
+  {{- $class := dig "spec" "storageClassName" "" $claim -}}
   {{- if ne $class ($.Values.persistence.storageClass | default "") -}}
     {{- fail (printf "persistence.storageClass cannot change from %q. Is --reuse-values missing? %s" $class
                      "If the pods never got a volume, uninstall the release, delete its claims, and install it again") -}}
   {{- end -}}
-
-  {{- $properties := dig "data" "server.properties" "" (lookup "v1" "ConfigMap" $.Release.Namespace $name) -}}
-  {{- range (first .spec.template.spec.containers).env -}}
-    {{- if eq .name "SERVER_PROPERTIES" }}{{ $properties = .value }}{{ end -}}
+  {{- $size := $claim.spec.resources.requests.storage -}}
+  {{- $growth := sub (include "ottla.bytes" $.Values.persistence.size) (include "ottla.bytes" $size) -}}
+  {{- if and $growth (not .isDeleted) -}}
+    {{- fail (printf "persistence.size cannot change from %s to %s while the StatefulSet exists. %s" $size $.Values.persistence.size
+                     "Is --reuse-values missing? If you mean it, follow \"Grow the volumes\" in docs/KUBERNETES.md") -}}
   {{- end -}}
+  {{- if and (lt $growth 0) (not (has "size" ($.Values.turnOff | default list))) -}}
+    {{- fail (printf "this upgrade lowers persistence.size from %s to %s. %s" $size $.Values.persistence.size
+                     "Is --reuse-values missing? If you mean it, add --set 'turnOff={size}'") -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* Fails for an upgrade that would cost availability, data or protection. check-hooks.yaml has what only the cluster knows. */}}
+{{- define "ottla.guards" -}}
+{{- $name := include "ottla.name" . -}}
+{{- include "ottla.guardVolumes" . -}}
+{{- include "ottla.guardReplicaCounts" . -}}
+{{- with include "ottla.live" . | fromJson -}}
+  {{- $properties := include "ottla.liveProperties" $ -}}
   {{- $kept := include "ottla.features" (list (include "ottla.pod" $ | fromYaml).spec (include "ottla.properties" $)) -}}
   {{- $lost := list -}}
   {{- range include "ottla.features" (list .spec.template.spec $properties) | splitList " " | compact -}}
@@ -87,6 +132,9 @@
   {{- if and (include "ottla.restarts" $) (not $.Values.restartWhileDegraded) -}}
     {{- $states := include "ottla.podStates" $ -}}
     {{- $advice := "wait for that with `kubectl rollout status`, or set restartWhileDegraded=true" -}}
+    {{- if .isDeleted -}}
+      {{- $advice = "first bring the StatefulSet back, with the release's own chart and --reuse-values, or set restartWhileDegraded=true" -}}
+    {{- end -}}
     {{- if regexMatch "[^R]R" $states -}}
       {{- fail (printf "this upgrade would restart a pod while %s-%d is not ready: %s" $name (regexFind "^R*" $states | len) $advice) -}}
     {{- end -}}

@@ -34,6 +34,17 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end }}
 
+{{/* A size in bytes. Kubernetes rewrites 1.5Gi as 1536Mi, and 1.1Gi in thousandths (m). */}}
+{{- define "ottla.bytes" -}}
+{{- $unit := regexFind "[A-Za-z]*$" . -}}
+{{- $number := trimSuffix $unit . | float64 -}}
+{{- if eq $unit "m" }}{{ $number = divf $number 1000 }}{{ end -}}
+{{- range until (get (dict "k" 1 "K" 1 "M" 2 "G" 3 "T" 4 "P" 5 "E" 6) (trimSuffix "i" $unit) | default 0) -}}
+  {{- $number = mulf $number (hasSuffix "i" $unit | ternary 1024 1000) -}}
+{{- end -}}
+{{- ceil $number | int64 -}}
+{{- end }}
+
 {{- define "ottla.image" -}}
 {{- $tag := include "ottla.text" (list "image.tag" (.Values.image.tag | default .Chart.AppVersion)) -}}
 {{- if and (kindIs "float64" .Values.image.tag) (contains "." $tag) -}}
@@ -57,7 +68,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $replicas := int .Values.replicas -}}
 {{- $count := .Values.controllers | default (ge $replicas 3 | ternary 3 1) | int -}}
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "ottla.name" .)) -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ottla.name" .) -}}
+{{- with include "ottla.live" . | fromJson -}}
   {{- $claim = first .spec.volumeClaimTemplates -}}
 {{- end -}}
 {{- with dig "metadata" "annotations" "ottla/controllers" "" $claim -}}
@@ -233,7 +244,7 @@ If the next pod stopped meanwhile, that node could not reach the new controller,
 {{- $name := include "ottla.name" . -}}
 {{- $new := printf "%s " (include "ottla.externalAddresses" .) -}}
 {{- $old := printf "%s " (dig "data" "EXTERNAL_ADDRESSES" "" (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-startup" $name))) -}}
-{{- $live := dig "spec" "template" "metadata" "annotations" "checksum/external" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- $live := dig "spec" "template" "metadata" "annotations" "checksum/external" "" (include "ottla.live" . | fromJson) -}}
 {{- if and $live (or (hasPrefix $old $new) (hasPrefix $new $old)) -}}
   {{- $live -}}
 {{- else -}}

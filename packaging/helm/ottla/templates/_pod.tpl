@@ -9,6 +9,11 @@
 {{- with dig "limits" "memory" "" $resources }}
   {{- $resources = merge $resources (dict "requests" (dict "memory" .)) }}
 {{- end }}
+{{- range $key, $value := include "ottla.selector" . | fromYaml }}
+  {{- if ne (dig $key $value ($.Values.podLabels | default dict)) $value }}
+    {{- fail (printf "podLabels: %s is in the StatefulSet's selector, which cannot change" $key) }}
+  {{- end }}
+{{- end }}
 metadata:
   labels:
     {{- include "ottla.selector" . | nindent 4 }}

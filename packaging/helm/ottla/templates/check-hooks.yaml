@@ -4,8 +4,7 @@ has none, because `kubectl apply` would take them for ordinary pods: only a real
 */ -}}
 {{- if .Capabilities.APIVersions.Has "apps/v1/StatefulSet" }}
 {{- $name := include "ottla.name" . }}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $former := int (dig "spec" "replicas" 0 $live) }}
+{{- $former := include "ottla.liveReplicas" . | int }}
 {{- $restarts := include "ottla.restarts" . }}
 {{- $hooks := dict "rollback-check" "pre-rollback" "test" "test" }}
 {{- if or $restarts (gt $former (int .Values.replicas)) }}
@@ -66,6 +65,13 @@ spec:
         - {name: REPLICAS, value: {{ int $.Values.replicas | quote }}}
         - {name: FORMER_REPLICAS, value: {{ $isUpgrade | ternary $former 0 | quote }}}
         - {name: WAITS_FOR_PODS, value: {{ or (not $isUpgrade) (and $restarts (not $.Values.restartWhileDegraded)) | empty | not | quote }}}
+        {{- if $isUpgrade }}
+        - {name: NEW_SETTINGS, value: {{ include "ottla.newSettings" $ | quote }}}
+        {{- else }}
+        - {name: VOLUME_BYTES, value: {{ include "ottla.bytes" $.Values.persistence.size | quote }}}
+        - name: FORMER_VOLUME_BYTES
+          valueFrom: {configMapKeyRef: {name: {{ $name }}-statefulset, key: volumeBytes, optional: true}}
+        {{- end }}
         {{- if $.Values.external.enabled }}
         - {name: EXTERNAL_ADDRESSES, value: {{ include "ottla.externalAddresses" $ | quote }}}
         {{- end }}

@@ -1,5 +1,5 @@
+{{- define "ottla.statefulSet" }}
 {{- $name := include "ottla.name" . }}
-{{- include "ottla.guards" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -35,3 +35,18 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size | quote }}
+{{- end }}
+{{- include "ottla.guards" . }}
+{{- $statefulSet := include "ottla.statefulSet" . }}
+{{- $statefulSet }}
+---
+# What the checks compare with where they cannot read the StatefulSet: after its deletion, and in a rollback.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "ottla.name" . }}-statefulset
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "ottla.labels" . | nindent 4 }}
+data:
+  json: {{ fromYaml $statefulSet | toJson | quote }}
+  volumeBytes: {{ include "ottla.bytes" .Values.persistence.size | quote }}
