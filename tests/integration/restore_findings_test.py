@@ -310,6 +310,19 @@ class LaterRecords(RestoreCase):
             self.assertEqual(consume(node, topic), lines(0, end, 10), topic)
 
 
+def overrides(node, topic):
+    settings = ask(node, "config", "describe", "topic", topic)
+    return {row["setting"]: row["value"] for row in settings if row["set_by"] == "topic"}
+
+
+def mirror_back(procedure, drill, topic="orders"):
+    """Steps 3 and 4 of "Bring one topic back"."""
+    inherited = set(re.findall(r"`([a-z]+(?:\.[a-z]+)+)`", procedure.steps[3])) - set(overrides(drill, topic))
+    procedure.values["topic.properties.exclude=INHERITED"] = "topic.properties.exclude=" + ",".join(inherited)
+    for step in (3, 4):
+        procedure.run(step)
+
+
 class OneTopic(RestoreCase):
     def test_only_the_named_topic_is_read(self):
         node = self.broker()
@@ -344,6 +357,18 @@ class OneTopic(RestoreCase):
         drill.stop()
         self.assertEqual({path: path.stat().st_mtime_ns for path in self.store.rglob("*")}, stored)
 
+    def test_the_manual_gives_a_topic_only_the_overrides_that_it_had(self):
+        live = self.broker("message.max.bytes=8000000", "log.message.timestamp.type=LogAppendTime")
+        do(live, "topic create orders --config retention.ms=86400000 --config segment.ms=3600000")
+        produce(live, "orders", ["old"])
+        wait_for_backup(live, "orders")
+        drill = Broker(*self.settings, "cluster.id=drill")
+        restore(drill, "--rehearse", "--topic", "orders")
+        self.enterContext(drill)
+        mirror_back(Procedure("Bring one topic back", MANUAL, LIVE=live.address, DRILL=drill.address, FACTOR=1), drill)
+        self.assertEqual(overrides(live, "orders"), {"retention.ms": "86400000", "segment.ms": "3600000"})
+        self.assertEqual(consume(live, "orders"), ["old"])
+
     def test_the_manual_keeps_records_that_are_past_their_retention(self):
         live = self.broker("log.retention.check.interval.ms=3600000", "log.initial.task.delay.ms=3600000")
         create(live, "orders", [])
@@ -357,8 +382,7 @@ class OneTopic(RestoreCase):
         self.enterContext(drill)
         procedure = Procedure("Bring one topic back", MANUAL, LIVE=live.address, DRILL=drill.address, FACTOR=1)
         do(drill, re.search(r"`ottla (config .*)`", procedure.steps[3])[1].replace("--bootstrap-server DRILL ", ""))
-        for step in (3, 4):
-            procedure.run(step)
+        mirror_back(procedure, drill)
         settings = {row["setting"]: row["value"] for row in ask(live, "config", "describe", "topic", "orders")}
         self.assertEqual((settings["retention.ms"], consume(live, "orders")), ("-1", numbers(0, 100)))
 
@@ -384,8 +408,7 @@ class OneTopic(RestoreCase):
             values = {"LIVE": live.address, "DRILL": drill.address, "FACTOR": 1, "orders": topic}
             values["topics.include=orders"] = f"topics.include={topic}"
             procedure = Procedure("Bring one topic back", MANUAL, **values)
-            for step in (3, 4):
-                procedure.run(step)
+            mirror_back(procedure, drill, topic)
             self.assertTrue((offset(live, topic, LOG_END), consume(live, topic)) == expected[topic], topic)
         self.assertEqual(positions(live, "billing"), dict.fromkeys(kinds, 2))
         drill.kill()
@@ -416,8 +439,7 @@ class OneTopic(RestoreCase):
         self.assertIn("later records: orders", procedure.run(1)[0])
         procedure.run(2)
         self.enterContext(drill)
-        for step in (3, 4):
-            procedure.run(step)
+        mirror_back(procedure, drill)
 
         self.assertEqual((offset(live, "orders", LOG_START), consume(live, "orders")), (10, numbers(10, 100)))
         self.assertEqual(positions(live, "billing"), {"orders": 61, "other": 90})
