@@ -6,6 +6,17 @@
 #include "features/mirroring/sync/switchover.h"
 
 namespace ottla::mirroring {
+namespace {
+
+Status check_findings(const Findings& findings, bool accepts_loss) {
+    const Finding* const blocker = first_blocker(findings, accepts_loss);
+    if (blocker == nullptr) return {};
+    return obstacle(blocker->sentence() + (blocker->severity == Severity::loss
+                                               ? ". With --accept-loss it is promoted anyway"
+                                               : ""));
+}
+
+}  // namespace
 
 struct Promoter::Request {
     Request(client::MirrorCommand given, Runtime& runtime)
@@ -98,7 +109,11 @@ Task<Status> Promoter::prepare(Request& request, Topics& topics, Survey& survey)
         co_return obstacle(
             standstill.moved() +
             " at the source have not stood still for 5 s: stop its producers and consumers");
-    CO_TRY_STATUS(flush_siblings(stage.cutoff, command.accepts_loss));
+    if (const Status flushed = flush_siblings(stage.cutoff, command.accepts_loss); !flushed) {
+        // Each rejection makes the siblings store their offsets again, so its cause comes first.
+        CO_TRY_STATUS(check_findings(request.findings.value_or(Findings()), command.accepts_loss));
+        co_return flushed;
+    }
     // The same offsets were read then.
     const Instant read_at = std::exchange(reading.at, reading.began + -kStandstill);
     for (const auto& [key, end] : own.ends) {
@@ -133,9 +148,9 @@ Task<Status> Promoter::judge(Request& request, const Survey& survey, PromotionSt
     seen.stage = stage;
     Assessment found = co_await assess(context_.destination, context_.mirror, std::move(seen));
     const Findings theirs = co_await siblings_.judge_groups(stage);
-    found.findings.insert(
-        std::ranges::upper_bound(found.findings, Severity::loss, {}, &Finding::severity),
-        theirs.begin(), theirs.end());
+    for (const Finding& one : theirs)
+        found.findings.insert(
+            std::ranges::upper_bound(found.findings, one.severity, {}, &Finding::severity), one);
     if (context_.faults().planted("promote-behind"))
         std::erase_if(found.findings, [](const Finding& one) { return !one.topic.empty(); });
     if (context_.faults().planted("promote-later-start"))
@@ -147,11 +162,7 @@ Task<Status> Promoter::judge(Request& request, const Survey& survey, PromotionSt
         context_.faults().planted("promote-held-group"))
         std::erase_if(found.findings,
                       [](const Finding& one) { return one.kind == finding_kind::kGroupNotCopied; });
-    const Finding* const blocker = first_blocker(found.findings, request.command.accepts_loss);
-    if (blocker == nullptr) co_return Status();
-    co_return obstacle(blocker->sentence() + (blocker->severity == Severity::loss
-                                                  ? ". With --accept-loss it is promoted anyway"
-                                                  : ""));
+    co_return check_findings(found.findings, request.command.accepts_loss);
 }
 
 }  // namespace ottla::mirroring
