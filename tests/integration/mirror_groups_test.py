@@ -7,6 +7,7 @@ import itertools
 import struct
 import unittest
 
+from fake_clock import FakeClock, remove_shared_memory
 from local_cluster import LocalCluster, wait_until
 from messages import Connection
 from mirror_switch_test import TwoSites, call, commit, committed, open_transaction, said
@@ -288,6 +289,16 @@ class States(TwoSites):
         do(self.west, "mirror promote m t --execute")
         self.assertEqual(committed(self.west, "app"), {"t": 3})
 
+    def test_the_last_line_names_a_static_member_and_not_an_idle_mirror(self):
+        do(self.west, f"mirror create n --source {self.east.address} --set topics.include=other {HOURLY}")
+        join_static(self.west, "app", "t")
+        commit(self.east, "app", "t", 3)
+        wait_until(lambda: group_states(self.west) == {"app": "moved"})
+        failure(self.west, "mirror promote m t --execute --timeout-ms 6000")
+        for _ in range(4):
+            refusal = failure(self.west, "mirror promote m t --execute --timeout-ms 1000")
+            self.assertRegex(refusal, "nothing was promoted: group .app. is at offset 3")
+
     def test_a_static_member_of_the_consumer_protocol_counts_while_it_is_away(self):
         member = {"group_id": "app", "member_id": "m", "instance_id": "one"}
         joining = {"rebalance_timeout_ms": 300_000, "subscribed_topic_names": ["t"], "topic_partitions": []}
@@ -321,6 +332,67 @@ class States(TwoSites):
         self.east.start()
         wait_for(self.west, "t", lag=0)
         wait_until(lambda: overview() == [("mirroring", 0, False)])
+
+
+class DeletedGroups(TwoSites):
+    def setUp(self):
+        super().setUp()
+        for topic in ("u", "unread"):
+            do(self.east, f"topic create {topic}")
+        do(self.east, "produce u", "a\nb\nc\n")
+        groups = ("deleted", "again", "moved")
+        for group, topic in itertools.product(groups, "tu"):
+            commit(self.east, group, topic, 2)
+        commit(self.east, "at_start", "u", 0)
+        self.mirror()
+        wait_until(lambda: group_states(self.west) == dict.fromkeys((*groups, "at_start"), "mirrored"))
+        commit(self.west, "moved", "t", 3)
+        do(self.east, "group delete deleted again moved at_start")
+        commit(self.east, "again", "t", 1)
+        wait_until(lambda: committed(self.west, "again") == {"t": 1, "u": 2})
+
+    def test_they_stop_a_promotion_of_their_topics_also_after_a_restart(self):
+        stale = dict.fromkeys(("deleted", "again", "at_start"), "stale")
+        wait_until(lambda: group_states(self.west) == stale)
+        self.west.restart("kill")
+        wait_until(lambda: group_states(self.west) == stale)
+        do(self.west, "mirror promote m unread --execute")
+        refusal = failure(self.west, "mirror promote m t u --execute --timeout-ms 2000")
+        self.assertRegex(refusal, "(?s)again. is at offset 2 of u-0 here.*deleted. is at offset 2 of [tu]-0 here")
+        self.assertNotRegex(refusal, '"moved"|at_start')
+        self.assertEqual(committed(self.west, "deleted"), {"t": 2, "u": 2})
+        do(self.west, "group delete deleted again")
+        do(self.west, "mirror promote m t u --execute")
+        offsets = [committed(self.west, group) for group in ("deleted", "again", "moved")]
+        self.assertEqual(offsets, [{}, {"t": 1}, {"t": 3, "u": 2}])
+
+    def test_a_failover_names_them_and_a_share_group(self):
+        do(self.east, "config alter group q --set share.auto.offset.reset=earliest")
+        do(self.east, "consume t --group q --share --max-messages 3")
+        wait_until(lambda: group_states(self.west).get("q") == "mirrored" and "group_behind" not in findings(self.west))
+        do(self.east, "group delete q")
+        wait_until(lambda: findings(self.west).get("group_stale") == ["again", "deleted", "q"])
+        do(self.west, "group delete q")
+        wait_until(lambda: "q" not in group_states(self.west))
+        self.east.kill()
+        self.assertRegex(said(self.west, "mirror failover m t u --execute"), "deleted. is at .* no longer has")
+
+
+class ExpiredGroups(TwoSites):
+    def test_offsets_that_go_after_an_idle_day_stop_no_promotion(self):
+        clock, plain = FakeClock(self.west.directory, monotonic=True), self.west.command
+        self.west.command = lambda: clock.wrap(plain())
+        self.west.restart("kill")
+        self.addCleanup(remove_shared_memory, self.west.process.pid)
+        commit(self.east, "app", "t", 1)
+        self.mirror()
+        wait_until(lambda: group_states(self.west) == {"app": "mirrored"})
+        clock.set(25 * 3600)
+        do(self.east, "group delete app")
+        wait_until(lambda: group_states(self.west) == {"app": "stale"})
+        self.assertNotIn("group_stale", findings(self.west))
+        self.assertIn("probably expired", said(self.west, "mirror promote m t --execute"))
+        self.assertEqual(committed(self.west, "app"), {"t": 1})
 
 
 if __name__ == "__main__":

@@ -23,6 +23,9 @@ std::pair<std::string_view, std::string> group_state(const SyncState& state,
                                                      const GroupStatus& group) {
     constexpr std::array<std::string_view, 4> kStates{"waiting", "mirrored", "ahead", "moved"};
     const std::string_view name = kStates.at(static_cast<size_t>(group.state));
+    if (!group.stale->empty())
+        return {"stale", fmt::format("it has {} offset(s) here that the source no longer has",
+                                     group.stale->size())};
     if (group.state == GroupStatus::State::ahead && group.error.empty())
         return {name,
                 "some partition that is mirrored from this source is paused, stopped or behind"};

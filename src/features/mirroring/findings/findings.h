@@ -41,6 +41,7 @@ inline constexpr const char* kGroupMoved = "group_moved";
 inline constexpr const char* kGroupBeforeStart = "group_before_start";
 inline constexpr const char* kGroupBeyondCopy = "group_beyond_copy";
 inline constexpr const char* kGroupNotCopied = "group_not_copied";
+inline constexpr const char* kGroupStale = "group_stale";
 inline constexpr const char* kGroupWithoutOffset = "group_without_offset";
 }  // namespace finding_kind
 

@@ -116,6 +116,10 @@ private:
         if (!promotes)
             add(id, Severity::lag, finding_kind::kGroupBeforeStart, deleted_input(group));
         if (view_.purpose == Purpose::fail_over) check_missing_offsets(id, group);
+        if (promotes && group.needs_comparison)
+            add(id, Severity::lag, "group_behind",
+                "is not compared with the source yet, which needs its coordinator here");
+        check_stale(id, group);
         if (group.state == GroupStatus::State::moved) return check_moved(id, group);
         // Any group may write to the named topics, so it counts whichever topic it reads.
         if (promotes) {
@@ -124,6 +128,32 @@ private:
         } else {
             add(id, Severity::lag, "group_behind", offset_lag(group));
         }
+    }
+
+    /// Without its offset, a group reads from the log start at the earliest.
+    void check_stale(const std::string& id, const GroupStatus& group) {
+        const bool switches =
+            view_.purpose == Purpose::promote || view_.purpose == Purpose::fail_over;
+        if (group.has_expired && !switches) return;
+        std::string text;
+        bool is_named = false;
+        for (const auto& [key, offset] : *group.stale) {
+            const Copy copy = copy_of(key);
+            if (!is_needed(copy) || offset.value() <= copy.partition->log_start ||
+                (!text.empty() && !copy.topic->is_named))
+                continue;
+            text = fmt::format(
+                "is at offset {} of {}-{} here, but the source {} its offset, so it skips records "
+                "if it is meant to start over",
+                offset.value(), copy.topic->name, key.index.value(),
+                group.has_expired ? "has probably expired" : "no longer has");
+            is_named = copy.topic->is_named;
+            if (is_named) break;
+        }
+        add(id, switches && is_named && !group.has_expired ? Severity::loss : Severity::note,
+            finding_kind::kGroupStale, text,
+            "unless it should resume there, run `ottla group delete` here; the offsets that the "
+            "source has in mirrored topics are then copied again");
     }
 
     void check_moved(const std::string& id, const GroupStatus& group) {

@@ -53,6 +53,15 @@ struct GroupStatus {
     bool is_stored_exact = false;
     /// Those of `stored` that a client has committed here. Sorted.
     std::vector<PartitionKey> committed_here;
+    /// The offsets that the mirror has stored here and that the source no longer has. The mirror never deletes them,
+    /// because the source may have lost them. Empty for a group that has committed here.
+    std::shared_ptr<const GroupPositions> stale = at_source;
+    /// `stale` may lack some, until the coordinator here has been asked.
+    bool needs_comparison = false;
+    /// Since when this broker has seen no new offset at the source.
+    std::optional<Instant> idle_since;
+    /// It had been idle for so long when the source dropped offsets that they have probably expired.
+    bool has_expired = false;
     /// The last reading of the source's offsets has failed for this group.
     bool is_unread = false;
     /// When its offsets at the source were last seen to change.

@@ -35,6 +35,48 @@ std::shared_ptr<const GroupPositions> positions_of(const broker::MirroredGroup& 
     return std::make_shared<const GroupPositions>(std::move(positions));
 }
 
+bool is_copied(const MetadataImage& image, const PartitionKey& key) {
+    const metadata::TopicPtr topic = image.topic(key.topic_id);
+    return topic && MirroredTopic(image, topic->name).is_read_only();
+}
+
+bool has_other_partition(const GroupPositions& some, const GroupPositions& all) {
+    return std::ranges::any_of(
+        some, [&all](const auto& one) { return position_in(all, one.first) == kNoOffset; });
+}
+
+/// `last_read_at`: when the reading before this one began.
+void set_source_positions(GroupStatus& group,
+                          std::shared_ptr<const GroupPositions> positions,
+                          Instant now,
+                          Instant last_read_at) {
+    // A source does not tell an expiry from a deletion. No version of Kafka expires offsets sooner by default.
+    constexpr Duration kMinOffsetsRetention = std::chrono::hours(24);
+    // A partition that is new to the list may only have been added to the mirror.
+    const auto has_moved = [&positions](const auto& before) {
+        const Offset offset = position_in(*positions, before.first);
+        return offset != kNoOffset && offset != before.second;
+    };
+    if (std::ranges::any_of(*group.at_source, has_moved)) group.changed_at = now;
+    if (*positions != *group.at_source) group.changed_after = last_read_at;
+    if (!group.idle_since) group.needs_comparison = true;
+    if (!group.idle_since || !std::ranges::includes(*group.at_source, *positions)) {
+        group.idle_since = now;
+        group.has_expired = false;
+    }
+    if (has_other_partition(*group.at_source, *positions)) {
+        group.needs_comparison = true;
+        if (group.stale->empty())
+            group.has_expired = now - group.idle_since.value_or(now) >= kMinOffsetsRetention;
+    }
+    group.at_source = *positions == *group.stored ? group.stored : std::move(positions);
+}
+
+/// Whether its name has to outlast a takeover, although the source does not have the group.
+bool may_be_stale(const GroupStatus& group) {
+    return group.needs_comparison || (!group.stale->empty() && !group.has_expired);
+}
+
 }  // namespace
 
 std::set<std::string> GroupSync::known() const {
@@ -48,33 +90,88 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
     const Instant last_read_at = state_.groups_read_at.value_or(kLongAgo);
     if (source.status) {
         state_.groups_read_at = reading.began;
-        std::erase_if(state_.groups,
-                      [&](const auto& one) { return !source.groups.contains(one.first); });
+        for (const auto& [id, name] : stored_names()) state_.groups.try_emplace(id);
+        std::erase_if(state_.groups, [this](const auto& one) {
+            return !mirror_.groups.include || !mirror_.groups.matches(one.first);
+        });
     }
-    for (auto& [id, group] : state_.groups) group.is_unread = !source.groups.contains(id);
+    for (auto& [id, group] : state_.groups)
+        group.is_unread = !source.status && !source.groups.contains(id);
     TimeSlice slice(destination_.runtime());
+    std::set<std::string_view> with_offsets;
     for (const broker::MirroredGroup& group : reading.groups) {
         if (slice.is_over()) co_await slice.yield();
         GroupStatus& status = state_.groups[group.id];
         status.is_share = group.is_share;
-        auto positions = positions_of(group);
-        // A partition that is new to the list may only have been added to the mirror.
-        const auto has_moved = [&positions](const auto& before) {
-            const Offset now = position_in(*positions, before.first);
-            return now != kNoOffset && now != before.second;
-        };
-        if (std::ranges::any_of(*status.at_source, has_moved)) status.changed_at = reading.at;
-        if (*positions != *status.at_source) status.changed_after = last_read_at;
-        status.at_source = *positions == *status.stored ? status.stored : std::move(positions);
+        set_source_positions(status, positions_of(group), reading.at, last_read_at);
+        with_offsets.insert(group.id);
+    }
+    for (auto& [id, group] : state_.groups) {
+        if (!source.status || with_offsets.contains(id)) continue;
+        const auto theirs = source.groups.find(id);
+        if (theirs != source.groups.end() && !theirs->second.unstable_topics.empty()) continue;
+        group.unstable_topics.clear();
+        // A group whose input is promoted stays known, because it can still get ahead of its output.
+        auto kept = std::make_shared<GroupPositions>(*group.at_source);
+        std::erase_if(*kept, [&](const auto& one) {
+            return theirs == source.groups.end() || is_copied(destination_.image(), one.first);
+        });
+        set_source_positions(group, std::move(kept), reading.at, last_read_at);
     }
     for (const auto& [id, group] : source.groups) {
         if (!group.unstable_topics.empty() || state_.groups.contains(id))
             state_.groups[id].unstable_topics = group.unstable_topics;
     }
+    if (source.status) co_await find_stale();
     std::erase_if(state_.groups, [](const auto& one) {
-        return one.second.at_source->empty() && one.second.unstable_topics.empty();
+        const GroupStatus& group = one.second;
+        return group.at_source->empty() && group.unstable_topics.empty() && group.stale->empty() &&
+               !group.needs_comparison;
     });
     co_await store_names(source, reading);
+}
+
+Task<> GroupSync::find_stale() {
+    constexpr Duration kTimeout = std::chrono::seconds(2);
+    std::vector<broker::MirroredGroup> wanted;
+    for (const auto& [id, group] : state_.groups) {
+        if (!group.needs_comparison && group.stale->empty()) continue;
+        broker::MirroredGroup& one = wanted.emplace_back(id, group.is_share);
+        if (!group.is_share) continue;
+        std::map<PartitionKey, Offset> known(group.stored->begin(), group.stored->end());
+        known.insert(group.stale->begin(), group.stale->end());
+        for (const auto& [key, offset] : known) one.offsets.push_back({key, offset});
+    }
+    const auto results =
+        co_await destination_.read_offsets(mirror_.name, std::move(wanted), kTimeout);
+    TimeSlice slice(destination_.runtime());
+    for (const auto& [id, result] : results) {
+        if (slice.is_over()) co_await slice.yield();
+        if (!result.error.empty() && !result.is_unsupported) continue;
+        GroupStatus& group = state_.groups[id];
+        group.needs_comparison = false;
+        group.stale = std::make_shared<const GroupPositions>(stale_among(result.offsets, group));
+    }
+}
+
+GroupPositions GroupSync::stale_among(const std::vector<broker::LocalOffset>& local,
+                                      const GroupStatus& group) const {
+    const bool has_moved = group.is_share
+                               ? group.state == GroupStatus::State::moved
+                               : !std::ranges::all_of(local, &broker::LocalOffset::is_mirrored);
+    if (has_moved) return {};
+    GroupPositions stale;
+    for (const broker::LocalOffset& one : local) {
+        const metadata::TopicPtr topic = destination_.image().topic(one.partition.topic_id);
+        // The source leaves out the offsets of a topic that it hides, and those in an open transaction.
+        if (position_in(*group.at_source, one.partition) == kNoOffset &&
+            is_copied(destination_.image(), one.partition) &&
+            state_.source_topics.contains(topic->id) &&
+            std::ranges::count(group.unstable_topics, topic->name) == 0)
+            stale.emplace_back(one.partition, one.offset);
+    }
+    std::ranges::sort(stale);
+    return stale;
 }
 
 Task<> GroupSync::store_names(const SourceGroups& source, const OffsetReading& reading) {
@@ -82,6 +179,8 @@ Task<> GroupSync::store_names(const SourceGroups& source, const OffsetReading& r
     std::map<Uuid, MirrorChange::Item> changes;
     size_t count = 0;
     for (const auto& [id, name] : stored) {
+        const auto group = state_.groups.find(id);
+        if (group != state_.groups.end() && may_be_stale(group->second)) continue;
         if (source.status && !source.groups.contains(id) && ++count <= kMaxChanges)
             changes[name.topic].removed.push_back(std::string(kGroupKeyPrefix) + id);
     }
@@ -174,6 +273,8 @@ Task<Status> GroupSync::commit(OffsetReading reading, const Survey& survey, bool
                              *status.stored == *status.at_source &&
                              std::ranges::includes(*status.stored, *positions);
         if (is_idle) idle.insert(group.id);
+        // The source may have dropped them while they waited.
+        if (has_other_partition(*positions, *status.at_source)) status.needs_comparison = true;
         sent[group.id] = is_idle && is_ahead ? status.stored : positions;
         // A failover must know it even if the response has not arrived.
         if (is_ahead && !is_idle && status.state != State::moved) status.state = State::ahead;
@@ -233,22 +334,21 @@ Task<Status> GroupSync::read_moved(std::vector<broker::MirroredGroup> groups) {
 
 Task<Status> GroupSync::copy_settings(bool of_all) {
     constexpr size_t kGroupsPerRequest = 100;
-    const auto is_copied = [this](const std::string& id) {
+    const auto follows = [this](const std::string& id) {
         const auto group = state_.groups.find(id);
         if (group == state_.groups.end() || !group->second.is_share ||
             group->second.state == GroupStatus::State::moved)
             return false;
         return std::ranges::any_of(*group->second.at_source, [this](const auto& one) {
-            const metadata::TopicPtr topic = destination_.image().topic(one.first.topic_id);
-            return topic && MirroredTopic(destination_.image(), topic->name).is_read_only();
+            return is_copied(destination_.image(), one.first);
         });
     };
-    std::erase_if(settings_, [&](const auto& one) { return !is_copied(one.first); });
-    std::erase_if(differences_, [&](const auto& one) { return !is_copied(one.first); });
+    std::erase_if(settings_, [&](const auto& one) { return !follows(one.first); });
+    std::erase_if(differences_, [&](const auto& one) { return !follows(one.first); });
     std::vector<std::string> ids;
     for (auto at = state_.groups.upper_bound(of_all ? "" : last_read_);
          at != state_.groups.end() && (of_all || ids.size() < kGroupsPerRequest); ++at) {
-        if (is_copied(at->first)) ids.push_back(at->first);
+        if (follows(at->first)) ids.push_back(at->first);
     }
     last_read_ = ids.size() == kGroupsPerRequest ? ids.back() : "";
     for (size_t at = 0; at < ids.size(); at += kGroupsPerRequest)

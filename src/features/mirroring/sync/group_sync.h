@@ -43,6 +43,10 @@ private:
     }
     [[nodiscard]] bool has_ahead() const;
     void log_ahead() const;
+    /// Learns GroupStatus::stale from the coordinators here, after a reading of all groups.
+    Task<> find_stale();
+    [[nodiscard]] GroupPositions stale_among(const std::vector<broker::LocalOffset>& local,
+                                             const GroupStatus& group) const;
     /// Learns which offsets those groups have kept here.
     Task<Status> read_moved(std::vector<broker::MirroredGroup> groups);
     /// `has_caught_up`: the groups that read only promoted topics are not ahead any more.

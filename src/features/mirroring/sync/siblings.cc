@@ -22,7 +22,7 @@ Task<Findings> judge_sibling(Destination& destination,
     Assessment found = co_await assess(destination, sibling->definition(), std::move(seen));
     std::erase_if(found.findings, [](const Finding& one) {
         return one.kind != finding_kind::kGroupBeyondCopy &&
-               one.kind != finding_kind::kGroupNotCopied;
+               one.kind != finding_kind::kGroupNotCopied && one.kind != finding_kind::kGroupStale;
     });
     co_return std::move(found.findings);
 }
