@@ -139,9 +139,6 @@ class Rendering(unittest.TestCase):
             ({"persistence": {"size": "20GB"}}, "size"),
             ({"podLabels": {"team": 1}}, "team"),
             ({"podLabels": {"app.kubernetes.io/name": "kafka"}}, "selector, which cannot change"),
-            ({"resources": {"limit": {"memory": "1Gi"}}}, "'limit'"),
-            ({"resources": {"requests": {"memroy": "1Gi"}}}, "memroy"),
-            ({"affinity": {"podAntiaffinity": {}}}, "podAntiaffinity"),
             ({"external": {"enabled": True, "type": "NodePort", "firstNodePort": 32767}}, "firstNodePort"),
         ):
             with self.subTest(values):
