@@ -34,6 +34,11 @@ bool is_backed_up(replication::Partition& partition) {
     return partition.replicas().is_leading() && !partition.log().is_offline();
 }
 
+bool waits_for_transaction(replication::Partition* partition, const PartitionCopier& copier) {
+    return partition != nullptr && copier.records_end() < partition->high_watermark() &&
+           copier.records_end() >= partition->log().last_stable_offset();
+}
+
 }  // namespace
 
 LedPartitions::LedPartitions(const broker::Services& services, broker::RemoteLogs& logs)
@@ -88,6 +93,10 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         replication::Partition* const partition = services_.partitions.find(at->first);
         const bool stays = partition != nullptr && is_backed_up(*partition) &&
                            partition->leadership().epoch == at->second.copier.epoch();
+        PartitionCopier& copier = at->second.copier;
+        // As a change, it also wakes the broker that writes the points.
+        if (stays && waits_for_transaction(partition, copier) && copier.note_backlog(round))
+            round.has_changes = true;
         at = stays ? std::next(at) : entries_.erase(at);
         if (slice.is_over()) co_await slice.yield();
     }
@@ -174,8 +183,11 @@ Task<bool> LedPartitions::confirm(const CopyRound& round) {
     bool has_confirmed = false;
     TimeSlice slice(services_.ports.runtime);
     for (auto& [key, entry] : entries_) {
-        if (entry.copier.confirm(due, round) ||
-            (entry.is_tail_queued && entry.copier.note_backlog(round)))
+        const bool is_waiting =
+            entry.is_tail_queued ||
+            (round.has_changes &&
+             waits_for_transaction(services_.partitions.find(key), entry.copier));
+        if (entry.copier.confirm(due, round) || (is_waiting && entry.copier.note_backlog(round)))
             has_confirmed = true;
         if (slice.is_over()) co_await slice.yield();
     }

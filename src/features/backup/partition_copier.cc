@@ -178,11 +178,14 @@ bool PartitionCopier::confirm(WallTime due, const CopyRound& round) {
 
 bool PartitionCopier::note_backlog(const CopyRound& round) {
     const remote::PartitionBackup& last = backups_.latest();
-    if (!needs_tail_step(round) || last.written > last.tail->complete_at ||
-        last.tail->end >= (*leader())->log().last_stable_offset())
+    const Result<replication::Partition*> partition = leader();
+    if (!partition || update_ || !last.tail || !is_own(last, round) ||
+        last.generation != round.point.name.generation || last.written > last.tail->complete_at ||
+        last.tail->end >= (*partition)->high_watermark())
         return false;
     remote::PartitionBackup next = last;
-    next.written = services_.ports.runtime.wall_time();
+    next.written =
+        std::max(services_.ports.runtime.wall_time(), WallTime{last.tail->complete_at.value() + 1});
     backups_.add(std::move(next));
     return true;
 }
