@@ -55,6 +55,15 @@ class Rights(RightsCase):
         do(node, "acl remove --user alice")
         do(node, "acl allow carol read topic:orders")
 
+    def test_without_the_key_the_first_users_come_back_with_a_warning(self):
+        self.settings.remove("ottla.backup.key=key")
+        node = self.broker("ottla.first.users=admin:secret;former:leaked")
+        do(node, "user remove former")
+        self.saved_point(node)
+        warning = r"warning: .* creates former from ottla.first.users.* removed or its password replaced"
+        self.assertRegex(self.come_back(node), warning)
+        self.assertEqual(sorted(users(node)), ["admin", "former"])
+
     def test_an_earlier_point_gets_the_newest_rights_unless_the_option_says_otherwise(self):
         node, point = self.started()
         before = (users(node), acls(node))

@@ -217,8 +217,10 @@ private:
                        node_.settings.find(setting::kOttlaFirstUsers).value_or("")));
         }
         for (const controller::FirstUser& user : plan_.first_users)
-            context_.inform(fmt::format(
-                "the backup brings no user, so the restore creates {} from ottla.first.users",
+            context_.warn(fmt::format(
+                "the backup brings no user, so the restore creates {} from ottla.first.users. The "
+                "backup cannot tell whether that user was removed or its password replaced: "
+                "change the password, or remove the user",
                 printable(user.name)));
         finish_plan(plan_);
         co_return Status();
