@@ -98,6 +98,26 @@ class Behind(RestoreCase):
         self.assertRegex(done.stderr.decode(), r"warning: .* come back empty: new \(\d+ s, since")
         report = report_of(done)
         self.assertGreater(report["idle", 0]["as_of"], report["orders", 0]["as_of"] + 10_000)
+        # With this interval, an upload is overdue after 18 s, and a confirmation after 75 s at the earliest.
+        errors = self.dry_run(first, "--override", "ottla.backup.interval.ms=12000")
+        self.assertRegex(errors, r"ottla: 1 topic\(s\) have no recent report.* idle or cut off.*: orders \(\d\d s, ")
+
+    def test_records_behind_an_open_transaction_are_named_in_an_idle_cluster(self):
+        node = self.broker()
+        kinds = {"plain": [], "tiered": TIERED}
+        for topic, settings in kinds.items():
+            create(node, topic, settings)
+            produce(node, topic, ["first"])
+        wait_for_backup(node, *kinds)
+        transaction = Transaction(node, "slow").write("plain", "undecided").write("tiered", "undecided")
+        produce(node, "plain", numbers(0, 100))
+        # With this interval, no confirmation is due within two minutes.
+        options = ("--override", "ottla.backup.interval.ms=30000")
+        errors = self.wait_for_finding(node, "the backup of 2 topic(s) lacks records", *options)
+        self.assertEqual(sorted(re.findall(r"(\w+) \(\d+ s, since", errors)), ["plain", "tiered"])
+        transaction.end(False)
+        wait_until(lambda: "lacks records" not in self.dry_run(node, *options))
+        self.assertEqual(report_of(restore(node, "--dry-run"))["plain", 0]["end_offset"], 103)
 
     def test_a_stuck_partition_is_named_and_holds_groups_back_only_up_to_the_bound(self):
         node = Broker(*self.settings, SMALL)
@@ -253,6 +273,26 @@ class LaterRecords(RestoreCase):
         first = next(point for point in points(node) if point["generation"] > points(node)[0]["generation"])
         self.come_back(node, "--at", str(first["time"]))
         assert_has_all()
+
+    def test_a_topic_that_is_emptied_or_stays_empty_is_not_behind(self):
+        node = Broker(*self.settings)
+        clock = with_clock(self, node)
+        self.enterContext(node)
+        for topic in ("emptied", "empty"):
+            create(node, topic, [])
+        self.write(node, ["emptied"], 0, 10)
+        wait_for_backup(node, "empty")
+        at = ("--at", self.newest_point(node), "--reattach")
+        self.write(node, ["emptied"], 10, 100)
+        delete_records(node, "emptied", 100)
+        clock.set(3600)
+        later = int(at[1]) + 3_000_000
+        wait_until(lambda: min(row["as_of"] for row in report_of(restore(node, "--dry-run")).values()) > later)
+        done = restore(node, "--dry-run", *at)
+        self.assertNotIn("warning", done.stderr.decode())
+        report = report_of(done)
+        self.assertEqual((report["emptied", 0]["start_offset"], report["emptied", 0]["end_offset"]), (0, 100))
+        self.assertGreater(min(report[topic, 0]["as_of"] for topic in ("emptied", "empty")), later)
 
     def test_a_gap_in_the_later_records_is_named_and_not_counted(self):
         node = self.broker()

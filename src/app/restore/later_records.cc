@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -106,14 +107,14 @@ Task<Status> append_links(PointReader& points,
                           RestoredPartition& partition,
                           std::vector<remote::LaterBackups::Link> links) {
     for (const auto& [backup, is_whole] : links) {
-        if (!has_batches(*backup) || backup->records_end() < partition.end()) continue;
+        // Also if its records were deleted since.
         if (backup->records_end() == partition.end()) {
             if (auto& tail = partition.head.tail)
                 tail->complete_at = std::max(tail->complete_at, remote::complete_at(*backup));
             if (has_backlog(*backup))
                 partition.head.written = std::max(partition.head.written, backup->written);
-            continue;
         }
+        if (!has_batches(*backup) || backup->records_end() <= partition.end()) continue;
         RestoredPartition later;
         later.head = *backup;
         if (later.head.tail) CO_TRY_STATUS(co_await points.read_tail(later));
@@ -139,6 +140,60 @@ void split_at_gaps(const std::vector<remote::LaterBackups::Link>& links,
         findings.push_back(range);
     }
 }
+
+/// Until a confirmation is due, the store cannot tell an idle leader from one that is cut off.
+class SilentLeaders {
+public:
+    explicit SilentLeaders(const Settings& settings) {
+        const int64_t interval = remote::backup_interval_ms(settings);
+        max_upload_ms_ = interval + std::clamp<int64_t>(interval / 2, 4'000, 10'000);
+    }
+
+    /// `reported`: the partition's last backup. `found`: its other findings.
+    void add(const remote::PartitionEvidence& partition,
+             const remote::PartitionBackup& reported,
+             const std::vector<remote::BackupFinding>& found) {
+        WallTime& last = last_reports_.try_emplace(reported.writer, kNoTimestamp).first->second;
+        last = std::max({last, reported.written, remote::complete_at(reported)});
+        if (!found.empty() || partition.confirmation_due == kNoTimestamp ||
+            partition.as_of == kNoTimestamp || partition.coverage.topic == TopicType::state ||
+            partition.coverage.topic == TopicType::rebuilt)
+            return;
+        const int64_t age_ms = partition.expected.value() - partition.as_of.value();
+        if (age_ms <= max_upload_ms_) return;
+        candidates_.push_back({{.kind = remote::BackupFinding::Kind::lagging,
+                                .subject = partition.topic,
+                                .partition = partition.index,
+                                .from = partition.end,
+                                .end = partition.end,
+                                .since = partition.as_of,
+                                .age_ms = age_ms},
+                               reported.writer,
+                               partition.expected,
+                               partition.source == RecordSource::tail});
+    }
+
+    /// A leader's report has every backlog of a tail, but a copy has no way to show one.
+    void append_to(std::vector<remote::BackupFinding>& findings) const {
+        for (const auto& [finding, writer, expected, is_tail] : candidates_) {
+            if (!is_tail || expected.value() - last_reports_.at(writer).value() > max_upload_ms_)
+                findings.push_back(finding);
+        }
+    }
+
+private:
+    struct Candidate {
+        remote::BackupFinding finding;
+        uint64_t writer = 0;
+        WallTime expected;
+        bool is_tail = false;
+    };
+
+    int64_t max_upload_ms_ = 0;
+    /// By writer.
+    std::map<uint64_t, WallTime> last_reports_;
+    std::vector<Candidate> candidates_;
+};
 
 }  // namespace
 
@@ -352,12 +407,20 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
                     .links,
                 found);
         findings.insert(findings.end(), found.begin(), found.end());
+        return found;
     };
+    SilentLeaders silent(own_settings);
     for (const RestoredPartition& partition : plan.partitions) {
         remote::PartitionEvidence evidence = evidence_of(
             plan, partition, remote::coverage_of(plan.image, old, partition.name.topic), attach);
         if (plan.is_confirmed(partition)) evidence.confirmation_due = confirmation_due;
-        judge_one(evidence, partition.stored.get());
+        const auto found = judge_one(evidence, partition.stored.get());
+        remote::PartitionBackupPtr reported = partition.stored;
+        if (attach != Attach::none && partition.head.tail) {
+            if (const auto links = after(plan, partition).links; !links.empty())
+                reported = links.back().backup;
+        }
+        if (reported) silent.add(evidence, *reported, found);
         for (const auto& [from, end] : partition.gaps)
             findings.push_back(
                 {.kind = remote::BackupFinding::Kind::left_out,
@@ -367,6 +430,7 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
                  .end = end,
                  .reason = "have a gap, where records were deleted before their backup"});
     }
+    silent.append_to(findings);
     for (remote::PartitionEvidence& evidence : later_partitions(plan)) judge_one(evidence);
     for (const auto& [name, what] : plan.abandoned) {
         if (plan.find(plan.image.topic(name.topic_id), name.index.value()) != nullptr) continue;

@@ -137,6 +137,16 @@ bool has_own_reason(FindingKind kind) {
     return kind == FindingKind::later_segments || kind == FindingKind::missing_part;
 }
 
+/// Nothing is known to be missing, and no confirmation is overdue.
+bool is_silence(FindingKind kind, std::string_view reason) {
+    return kind == FindingKind::lagging && reason.empty();
+}
+
+size_t max_names_of(FindingKind kind, std::string_view reason) {
+    if (is_silence(kind, reason)) return kNamesPerLine;
+    return kind == FindingKind::group_repeats ? kMaxRepeatingGroups : SIZE_MAX;
+}
+
 std::string sentence_of(FindingKind kind, std::string_view reason, size_t count) {
     switch (kind) {
         case FindingKind::later_records:
@@ -165,6 +175,12 @@ std::string sentence_of(FindingKind kind, std::string_view reason, size_t count)
                 "the backup of {} topic(s) is behind, and lacks what was written in that time",
                 count);
         case FindingKind::lagging:
+            if (is_silence(kind, reason))
+                return fmt::format(
+                    "{} topic(s) have no recent report, so anything that was written in that time "
+                    "is missing (their leaders were idle or cut off, or a transaction was open in "
+                    "a compacted topic)",
+                    count);
             return fmt::format("the backup of {} topic(s) {} written in that time", count, reason);
         case FindingKind::left_out:
             return fmt::format("partitions of {} topic(s) {}", count, reason);
@@ -293,9 +309,10 @@ std::vector<FindingText> describe_findings(std::span<const BackupFinding> findin
             return std::tuple(-one->age_ms, -one->offsets, std::string_view(one->name));
         });
         const std::string sentence = sentence_of(kind, reason, subjects.size());
-        const size_t shown =
-            std::min({subjects.size(), max_names,
-                      kind == FindingKind::group_repeats ? kMaxRepeatingGroups : subjects.size()});
+        const size_t shown = std::min({subjects.size(), max_names, max_names_of(kind, reason)});
+        const bool is_silent = is_silence(kind, reason);
+        const std::string_view label =
+            is_silent ? "silent" : kKindLabels.at(std::to_underlying(kind));
         for (size_t first = 0; first < shown; first += kNamesPerLine) {
             const size_t end = std::min(first + kNamesPerLine, shown);
             std::vector<std::string> names;
@@ -303,8 +320,8 @@ std::vector<FindingText> describe_findings(std::span<const BackupFinding> findin
             if (end == shown && shown < subjects.size()) names.emplace_back("...");
             const std::string list = fmt::format("{}", fmt::join(names, ", "));
             lines.push_back({fmt::format("{}: {}", sentence, list),
-                             fmt::format("{}: {}", kKindLabels.at(std::to_underlying(kind)), list),
-                             is_unusual(kind, subjects[first]->age_ms)});
+                             fmt::format("{}: {}", label, list),
+                             !is_silent && is_unusual(kind, subjects[first]->age_ms)});
         }
     }
     return lines;

@@ -31,9 +31,12 @@ void LaterBackups::add(uint32_t generation,
                        const PartitionBackups& backups,
                        const std::set<PartitionId>& damaged) {
     for (const auto& [id, backup] : backups) {
-        if (backup->records_end() == Offset{0}) continue;
+        // Of a log that never had a record, the newest tail says how long that is known to be so.
+        if (backup->records_end() == Offset{0} && (!backup->tail || histories_.contains(id)))
+            continue;
         std::vector<History>& histories = histories_[id];
         if (histories.empty() || histories.back().generation != generation ||
+            histories.back().links.back().backup->records_end() == Offset{0} ||
             histories.back().links.back().backup->history_start != backup->history_start)
             histories.push_back({generation, {}});
         std::vector<Link>& links = histories.back().links;
@@ -54,6 +57,7 @@ LaterBackups::Continuation LaterBackups::after(const PartitionId& id,
     for (const History& history : std::views::reverse(histories->second)) {
         const PartitionBackup& first = *history.links.back().backup;
         const PartitionBackup& newest = *history.links.front().backup;
+        if (last != nullptr && newest.records_end() == Offset{0}) continue;
         const bool is_restored = history.generation != generation;
         // A restore that has given up nothing begins its generation with the same end.
         const bool continues =
