@@ -61,17 +61,16 @@ Task<Status> JournalEraser::erase(Target target, uint64_t before, Duration withi
         const Instant began = runtime_.now();
         const Result<size_t> left = co_await erase_piece(target, before);
         if (left && *left == 0) co_return Status();
-        Duration pause{};
+        Duration pause = settings_.disk_interval;
         if (left) {
             backoff.reset();
             const Duration step = std::min((deadline - began) / static_cast<int64_t>(*left + 1),
                                            settings_.erase_interval / kMaxPauseFraction);
             pause = std::max(step - (runtime_.now() - began), Duration());
-        } else if (left.error().code == ErrorCode::would_block ||
-                   left.error().code == ErrorCode::no_space) {
+        } else if (left.error().code == ErrorCode::no_space) {
             // A file system that copies on write needs space even to overwrite, so that is tried again.
             pause = backoff.next();
-        } else {
+        } else if (left.error().code != ErrorCode::would_block) {
             co_return std::unexpected(left.error());
         }
         CO_TRY_STATUS(co_await background_.sleep_for(pause));
