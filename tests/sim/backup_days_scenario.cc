@@ -4,9 +4,9 @@
 // orders into invoices, one of them in transactions. The operator makes mistakes, and the store serves a broker badly
 // or has a low quota.
 //
-// Invariants: a restore names each record that it lacks, except those of the last rounds and those that a silent leader
-// did not yet have to confirm. It names each group that skips input, and a healthy backup has no such finding. A record
-// stays in some point for the retention after its removal, and then leaves the store. A thinned point can still be downloaded.
+// Invariants: a restore names each record that it lacks, except those of the last rounds. It names each group that skips
+// input, and a healthy backup has no such warning. A record stays in some point for the retention after its removal, and
+// then leaves the store. A thinned point can still be downloaded.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -65,10 +65,8 @@ public:
     ScenarioOutcome run() {
         const Values settings{{"ottla.backup.interval.ms", "500"},
                               {"log.retention.check.interval.ms", "1000"}};
-        for (const auto& [name, value] : settings) {
-            (void)settings_.set(name, value, Settings::Source::file);
-            drill.set(name, value);  // A restore takes the normal lag from its own file.
-        }
+        // A restore takes the normal lag from its own file.
+        for (const auto& [name, value] : settings) drill.set(name, value);
         found_cluster(random.below(4) == 0 ? 1 : 3, settings);
         for (const char* const topic : kLastingTopics) create(topic);
         create("churn");
@@ -248,9 +246,8 @@ private:
         copy.objects = store.objects;
         store.services.clear();
         if (fault == 4) alter("", kQuotaSetting, "");
-        // A leader that reaches the store says so when it has a backlog.
-        const int64_t max_unnamed_ms =
-            fault == 0 || fault == 4 ? 5'000 : remote::max_normal_lag_ms(settings_);
+        // With slow uploads, a round's report is later than its records.
+        const int64_t max_unnamed_ms = fault == 1 ? 11'000 : 5'000;
         const Result<RestorePlan> plan = start_drill({});
         if (!plan) return violate("liveness: a restore stops: " + plan.error().detail);
         wait(5s);
@@ -416,7 +413,6 @@ private:
         });
     }
 
-    Settings settings_;
     std::multimap<WallTime, std::function<void()>> plans_;
     /// By topic and offset: the value, and the time of its acknowledgement.
     std::map<std::string, std::map<Offset, std::pair<std::string, WallTime>>> written_;
