@@ -26,12 +26,29 @@ Status check_replicas(const Views& views, std::string_view topic, const Partitio
                                      fmt::join(running, ", ")));
 }
 
+/// By topic and partition, as the first node has named them.
+using Leaders = std::map<std::pair<std::string, int32_t>, int32_t>;
+
+Status check_topic(const Views& views,
+                   const protocol::MetadataResponse::MetadataResponseTopic& topic,
+                   Leaders& leaders) {
+    const std::string name = topic.name.value_or("");
+    for (const PartitionView& one : topic.partitions) {
+        TRY_STATUS(check_replicas(views, name, one));
+        const auto first = leaders.try_emplace({name, one.partition_index}, one.leader_id);
+        if (first.first->second == one.leader_id) continue;
+        return fail(kNotYet, fmt::format("the nodes name different leaders of {}-{}", name,
+                                         one.partition_index));
+    }
+    return {};
+}
+
 }  // namespace
 
 Status check_settled(const Views& views) {
     std::set<int32_t> running;
     for (const auto& [id, view] : views) running.insert(id);
-    std::map<std::pair<std::string, int32_t>, int32_t> leaders;
+    Leaders leaders;
     for (const auto& [id, view] : views) {
         std::set<int32_t> brokers;
         for (const auto& broker : view.brokers) brokers.insert(broker.node_id);
@@ -41,16 +58,7 @@ Status check_settled(const Views& views) {
         }
         if (view.topics.size() != views.begin()->second.topics.size())
             return fail(kNotYet, "the nodes list different topics");
-        for (const auto& topic : view.topics) {
-            const std::string name = topic.name.value_or("");
-            for (const PartitionView& one : topic.partitions) {
-                TRY_STATUS(check_replicas(views, name, one));
-                const auto first = leaders.try_emplace({name, one.partition_index}, one.leader_id);
-                if (first.first->second == one.leader_id) continue;
-                return fail(kNotYet, fmt::format("the nodes name different leaders of {}-{}", name,
-                                                 one.partition_index));
-            }
-        }
+        for (const auto& topic : view.topics) TRY_STATUS(check_topic(views, topic, leaders));
     }
     return {};
 }
