@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "config/internal_topic_names.h"
+#include "config/node_facts.h"
 #include "features/backup/tail_copier.h"
 #include "ottla/workers.h"
 #include "remote/backup/coverage.h"
