@@ -2,6 +2,7 @@
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
 #include "config/internal_topic_names.h"
+#include "config/node_facts.h"
 #include "coordinator/gather.h"
 #include "coordinator/leadership_check.h"
 #include "features/groups/handlers/apis.h"
@@ -194,7 +195,8 @@ Task<OffsetCommitResponse> handle_offset_commit(GroupContext context, OffsetComm
     OffsetCommitResponse response;
     split_unknown(context, context.version() >= kFirstById, request, response);
     if (request.topics.empty()) co_return response;
-    const bool is_reset = is_reset_by_tool(context.client_id(), request);
+    const bool may_be_restored = !context.services().node.object_stores.empty();
+    const bool is_reset = may_be_restored && is_reset_by_tool(context.client_id(), request);
     auto decide = [version = context.version(), request, is_reset](Groups& groups, Ticket ticket,
                                                                    Turn turn) {
         const size_t earlier_writes = turn.effects.writes.size();

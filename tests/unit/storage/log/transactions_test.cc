@@ -200,6 +200,7 @@ TEST(Transactions, ASearchLoadsOnlyTheIndexesOfSegmentsWithAborts) {
         bench.end(written, 2, /*commit=*/i < 200 || i % 20 != 0);
         if (i == 100) bench.abort(written, 1);
         bench.replicate(written);
+        bench.run_for(std::chrono::milliseconds(100));  // For the flushes of so many segments.
     }
     bench.clean_stop();
     bench.start();
