@@ -192,6 +192,7 @@ TEST(Transactions, OneThatSpansSegmentsIsInTheIndexOfItsMarker) {
 
 TEST(Transactions, ASearchLoadsOnlyTheIndexesOfSegmentsWithAborts) {
     TransactionBench bench;
+    bench.config.retention_ms = -1;
     bench.start();
     Log& written = bench.create("t");
     bench.write(written, 1);
