@@ -242,7 +242,8 @@ class NothingLeftOut(Views):
         self.see("50 records")
         for kind in FAULTS:
             with self.subTest(kind):
-                fault = self.fault("Records", kind, node=2)
+                # The page's first load may still be reading.
+                fault = self.fault("Records", kind, node=2, when=lambda params: params.get("search") == "needle")
                 self.fill({"Search": "needle"}, "Search")
                 fault.wait()
                 if kind == "hang":
