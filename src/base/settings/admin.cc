@@ -38,7 +38,7 @@ constexpr Setting kAdminRows[] = {
      "The lowest level of the lines in the server log. The lines with the version, readiness and a "
      "clean stop are always written."},
     {kOttlaMetricsMaxPartitions, int32, "2000", "0..100000", kStatic,
-     "The maximum number of partitions on this node with metrics of their own; each has up to 9 "
+     "The maximum number of partitions on this node with metrics of their own; each has up to 11 "
      "series. A topic that would exceed it is left out."},
     {kOttlaMetricsPartitionTopics, list, "", "", kStatic,
      "The topics whose partitions have metrics of their own. A name may end in *, and * alone "
