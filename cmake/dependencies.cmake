@@ -11,6 +11,7 @@ find_package(spdlog REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
+find_library(ISAL_LIBRARY isal REQUIRED)
 find_package(EXPAT REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 # Compiled, to keep builds short, and static, so that the program does not depend on one Boost version.

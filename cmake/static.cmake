@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # OTTLA_STATIC links the libraries whose soname changes between distributions, or that a minimal system lacks, into the
 # program, and also the C++ runtime, which is too old on systems with glibc 2.34. The C runtime, OpenSSL, Kerberos,
-# SASL, PCRE2, expat, zlib, zstd and lz4 stay shared, so that the system's security updates apply.
+# SASL, PCRE2, expat, zlib, ISA-L, zstd and lz4 stay shared, so that the system's security updates apply.
 option(OTTLA_STATIC
     "Link libstdc++, fmt, spdlog, yaml-cpp, RE2, protobuf, snappy, xxHash, liburing and libunistring statically" OFF)
 set(OTTLA_SPDLOG spdlog::spdlog)

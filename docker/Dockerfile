@@ -11,7 +11,8 @@ FROM debian:bookworm-slim AS pruned
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends busybox ca-certificates curl \
         netcat-openbsd libfmt9 liblz4-1 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libxxhash0 libyaml-cpp0.7 libzstd1 \
-        libgssapi-krb5-2 libsasl2-2 libsasl2-modules-gssapi-mit libcurl4 libexpat1 libpcre2-8-0 libprotobuf32 libunistring2
+        libgssapi-krb5-2 libsasl2-2 libsasl2-modules-gssapi-mit libcurl4 libexpat1 libpcre2-8-0 libprotobuf32 libunistring2 \
+        libisal2
 COPY docker/prune /prune
 RUN /prune && rm /prune
 

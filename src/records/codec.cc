@@ -9,48 +9,21 @@
 #include <algorithm>
 
 #include "ottla/check.h"
+#include "records/bounded_output.h"
+#include "records/fast_gzip.h"
 #include "records/snappy_framing.h"
 
 namespace ottla {
 namespace {
 
-constexpr size_t kLeastStep = 64UZ * 1024;
-constexpr size_t kLargestStep = 1024UZ * 1024;
 /// Scratch above this is given back after use: one huge batch must not stay in memory.
-constexpr size_t kKeptScratch = 2 * kLargestStep;
+constexpr size_t kKeptScratch = 2 * BoundedOutput::kMaxStep;
 /// Likewise a zstd context: levels up to 9 and windows up to 2 MiB, Java's default, stay below it.
-constexpr size_t kKeptContext = 4 * kLargestStep;
+constexpr size_t kKeptContext = 4 * BoundedOutput::kMaxStep;
 /// zlib: the largest window, with a gzip header and trailer.
 constexpr int kGzipWindow = MAX_WBITS + 16;
 /// The level that Kafka documents as lz4's default and that means its fast compressor.
 constexpr int kLz4FastLevel = 9;
-
-/// Output of a streaming decoder: hands out room in steps and notices when the bound is passed. One
-/// byte beyond the bound may be produced, so that output of exactly `max_bytes` can still end.
-class BoundedOutput {
-public:
-    BoundedOutput(GrowingBuffer& out, size_t max_bytes)
-        : out_(out), start_(out.size()), max_bytes_(std::min<size_t>(max_bytes, INT32_MAX)) {}
-    std::span<std::byte> room() {
-        size_t so_far = out_.size() - start_;
-        size_t free = out_.capacity() - out_.size();
-        size_t step = free > 0 ? free : std::clamp(so_far, kLeastStep, kLargestStep);
-        step = std::min(step, max_bytes_ + 1 - so_far);
-        offered_at_ = out_.size();
-        return {out_.extend(step), step};
-    }
-    void produced(size_t bytes) { out_.shrink_to(offered_at_ + bytes); }
-    [[nodiscard]] Status within_bound() const {
-        if (out_.size() - start_ <= max_bytes_) return {};
-        return fail(ErrorCode::message_too_large, "the decompressed records exceed the size limit");
-    }
-
-private:
-    GrowingBuffer& out_;
-    size_t start_;
-    size_t max_bytes_;
-    size_t offered_at_ = 0;
-};
 
 std::unexpected<Error> damaged(const char* what) { return fail(ErrorCode::corrupt_message, what); }
 
@@ -204,6 +177,13 @@ Status Codecs::gzip_compress(std::optional<int> level,
 Status Codecs::gzip_decompress(std::span<const std::byte> packed,
                                size_t max_bytes,
                                GrowingBuffer& out) {
+    BoundedOutput output(out, max_bytes);
+    if (const std::optional<size_t> member_size = fast_gzip_member(packed, output)) {
+        packed = packed.subspan(*member_size);
+        if (!another_gzip_member(packed)) return {};
+    } else {
+        output.discard();
+    }
     if (inflater_) {
         inflateReset(inflater_.get());
     } else {
@@ -216,9 +196,8 @@ Status Codecs::gzip_decompress(std::span<const std::byte> packed,
     z_stream& stream = *inflater_;
     stream.next_in = zlib_bytes(packed.data());
     stream.avail_in = zlib_size(packed.size());
-    BoundedOutput output(out, max_bytes);
     while (true) {
-        std::span<std::byte> room = output.room();
+        std::span<std::byte> room = output.next_space();
         stream.next_out = zlib_bytes(room.data());
         stream.avail_out = zlib_size(room.size());
         int state = inflate(&stream, Z_NO_FLUSH);
@@ -284,7 +263,7 @@ Status Codecs::lz4_decompress(std::span<const std::byte> packed,
     LZ4F_resetDecompressionContext(lz4_decompressor_.get());
     BoundedOutput output(out, max_bytes);
     while (true) {
-        std::span<std::byte> room = output.room();
+        std::span<std::byte> room = output.next_space();
         size_t produced = room.size();
         size_t consumed = packed.size();
         size_t expected = LZ4F_decompress(lz4_decompressor_.get(), room.data(), &produced,
@@ -332,7 +311,7 @@ Status Codecs::zstd_decompress(std::span<const std::byte> packed,
     ZSTD_inBuffer in{packed.data(), packed.size(), 0};
     BoundedOutput output(out, max_bytes);
     while (true) {
-        std::span<std::byte> room = output.room();
+        std::span<std::byte> room = output.next_space();
         ZSTD_outBuffer to{room.data(), room.size(), 0};
         size_t state = ZSTD_decompressStream(zstd_decompressor_.get(), &to, &in);
         output.produced(to.pos);

@@ -8,6 +8,7 @@
 #include "records/control.h"
 #include "records/validate.h"
 #include "tests/fuzz/fuzzers.h"
+#include "tests/unit/records/zlib_reference.h"
 
 namespace ottla {
 namespace {
@@ -86,6 +87,9 @@ void fuzz_record_batch(std::span<const std::byte> input) {
     produce(bytes, rules_of(choice), codecs);
     Result<BatchView> first = parse_batch(bytes);
     if (!first) return;
+    if (first->codec() == Codec::gzip) {
+        CHECK(zlib_reference::agrees(first->payload(), kBound), "gzip is read as zlib reads it");
+    }
     assign_offsets(std::span(bytes).first(first->size()), Offset{0}, kNoLeaderEpoch,
                    Restamp{first->timestamp_type(), first->max_timestamp()});
     produce(bytes, rules_of(choice), codecs);

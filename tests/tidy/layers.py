@@ -77,6 +77,7 @@ THIRD_PARTY = {
     "lz4": ("src/records/codec", "tests/unit/records/"),
     "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/unit/records/"),
     "zlib.h": ("src/records/codec", "tests/unit/records/"),
+    "isa-l/": ("src/records/fast_gzip.cc", "tests/unit/records/"),
     "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers",
              "src/schemas/protobuf/encoder",
              "src/schemas/json/patterns.cc"),
