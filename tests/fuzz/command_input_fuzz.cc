@@ -7,6 +7,7 @@
 #include "app/kafka_tools/java_formats.h"
 #include "app/kafka_tools/offset_csv.h"
 #include "app/kafka_tools/partition_file.h"
+#include "app/sandbox/lines.h"
 #include "base/json.h"
 #include "ottla/buffer.h"
 #include "ottla/check.h"
@@ -30,6 +31,22 @@ void check_same_json(const Json& tree, const app::JsonView& view) {
     CHECK(!item, "no item is added");
 }
 
+void check_sandbox_input(const std::string& text) {
+    using namespace app::sandbox;
+    const auto request = parse_request(text, {.nodes = 3});
+    if (request && request->action != Action::leader && request->action != Action::wait_for_group)
+        CHECK(request->node >= 1 && request->node <= 3, "a command names a node that exists");
+    if (!request) {
+        const std::string line = response_line(std::unexpected(request.error()));
+        CHECK(Json::parse(line) && line.find('\n') == line.size() - 1,
+              "an error is one line of JSON");
+    }
+    for (const char* const option : {"--topic", "--override"}) {
+        app::Arguments arguments({option, text});
+        (void)read_options(arguments);
+    }
+}
+
 }  // namespace
 
 void fuzz_command_input(std::span<const std::byte> input) {
@@ -47,6 +64,7 @@ void fuzz_command_input(std::span<const std::byte> input) {
     (void)app::parse_record_json(*text);
     (void)app::parse_apply_file(*text);
     (void)app::parse_topics_file(*text);
+    check_sandbox_input(*text);
     if (const auto tree = Json::parse(*text)) {
         const auto json = app::JsonView::parse(*text, app::JsonView::Source::file);
         CHECK(json.has_value(), "both JSON readers accept it");

@@ -90,9 +90,9 @@ void write_urls(JsonWriter& out, const NodeLayout& node) {
 
 Result<Request> parse_request(std::string_view line, const Options& options) {
     const Result<Json> json = Json::parse(line);
-    if (!json || json->kind() != Json::Kind::object) {
+    if (!json || json->kind() != Json::Kind::object || json->find("command") == nullptr) {
         return wrong_line(fmt::format(
-            R"(a line must be a JSON object, such as {{"command": "kill", "node": 1}}{})",
+            R"(a line must be a JSON object with a command, such as {{"command": "kill", "node": 1}}{})",
             json ? "" : ": " + json.error().detail));
     }
     Fields fields(*json);

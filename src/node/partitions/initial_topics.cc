@@ -38,7 +38,9 @@ Result<InitialTopic> parse_initial_topic(std::string_view entry) {
     const auto partitions = count_in<int32_t>(fields[1]);
     const auto replicas = count_in<int16_t>(fields[2]);
     if (fields.size() > kFields || !partitions || !replicas) {
-        return invalid("must be NAME:PARTITIONS:REPLICAS[:CLEANUP_POLICY], such as orders:3:1");
+        return invalid(
+            "must be NAME:PARTITIONS:REPLICAS[:CLEANUP_POLICY] with positive numbers, such as "
+            "orders:3:1");
     }
     if (!server::is_valid_topic_name(fields[0])) {
         return invalid("a topic name has up to 249 letters, digits, '.', '_' and '-'");
