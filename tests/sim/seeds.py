@@ -4,11 +4,12 @@
 
     ./dev test seeds                                  ten minutes over all scenarios, seeds from the commit's hash
     ./dev test seeds --minutes 2 storage              two minutes of one scenario
-    ./dev test seeds --hours 100                      100 simulated hours, and a minute of each scenario without a cluster
+    ./dev test seeds --hours 100                      100 simulated hours, and minutes of the scenarios without a cluster
     ./dev test seeds --in release --fixed             the seeds of every CI run
     ./dev test seeds --from 50000000 storage=100000 damage=30000
                                                       so many seeds of each, however long it takes
 
+Time is shared by what a scenario guards, and by how much of that differs from the upstream branch or the last release.
 A failure does not end the run: the seed behind it is next. A seed that ends its process or takes too long is
 named like one that breaks an invariant, which is why this is not done within ottla_sim.
 """
@@ -23,14 +24,21 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# Where the minutes go. A seed takes very different times: 0.02 s of `storage`, 3 s and more of `points`.
-SHARES = {"load": 1, "departure": 1, "backup-days": 1,
-          "backup": 1, "cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 2, "points": 2,
-          "quorum-streams": 1,
-          "quorum-balancer": 1, "quorum-queue": 1, "quorum-tiering": 2, "quorum-registry": 1, "quorum-trash": 1,
-          "quorum": 3, "quorum-groups": 1, "quorum-transactions": 1, "overload": 1, "fencing": 1,
-          "transaction-points": 1, "echo": 1, "quorum-share": 1, "quorum-expiry": 1, "recovery": 1, "quorum-mixed": 2,
-          "mirror": 2, "slow-disk": 1, "handover": 1}
+sys.path.append(str(ROOT / "tests/support"))
+
+import change_table  # noqa: E402
+
+# Where the time goes, by what a failure would cost. 20: the last copy of a record. 10: acknowledged records that other
+# replicas may have, or their processing exactly once. 4: availability or a feature. 1: the simulator itself.
+SHARES = {"storage": 20, "points": 20, "damage": 20, "quorum": 20, "quorum-tiering": 20, "quorum-trash": 20,
+          "backup": 20, "backup-days": 20, "recovery": 20, "departure": 20, "mirror": 20,
+          "cluster": 10, "handover": 10, "quorum-mixed": 10, "quorum-expiry": 10, "quorum-balancer": 10,
+          "quorum-transactions": 10, "transaction-points": 10, "transactions": 10,
+          "groups": 4, "quorum-groups": 4, "quorum-streams": 4, "quorum-share": 4, "quorum-queue": 4,
+          "quorum-registry": 4, "overload": 4, "fencing": 4, "slow-disk": 4, "load": 4,
+          "echo": 1}
+# A scenario's share grows with the part of its source files that have changed, up to this factor.
+MAX_CHANGE_FACTOR = 4
 # Seeds that one process is given at a time: few, so that all end together, and the covered range has no holes.
 BLOCK = {"backup": 10, "points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
          "recovery": 10, "mirror": 5, "load": 5, "departure": 10, "backup-days": 2,
@@ -204,16 +212,20 @@ def parse(arguments):
     return options
 
 
-def run_of(options, name):
+def weights_of(names):
+    changed = change_table.changed_parts(ROOT, [f"sim/{name}" for name in names])
+    return {name: SHARES[name] * (1 + (MAX_CHANGE_FACTOR - 1) * changed[f"sim/{name}"]) for name in names}
+
+
+def run_of(options, name, weights):
     if options.counts[name] is not None:
         return Run(options, name, options.counts[name], None)
-    sharing = {one for one, count in options.counts.items() if count is None}
     if options.hours is None:
-        return Run(options, name, None, options.minutes * 60 * SHARES[name] / sum(map(SHARES.get, sharing)))
+        return Run(options, name, None, options.minutes * 60 * weights[name] / sum(weights.values()))
     if name in WITHOUT_CLUSTER:
-        return Run(options, name, None, 60)
-    shares = sum(map(SHARES.get, sharing - WITHOUT_CLUSTER))
-    return Run(options, name, None, None, options.hours * SHARES[name] / shares)
+        return Run(options, name, None, 3 * weights[name])
+    with_cluster = sum(weight for one, weight in weights.items() if one not in WITHOUT_CLUSTER)
+    return Run(options, name, None, None, options.hours * weights[name] / with_cluster)
 
 
 def main(arguments):
@@ -224,8 +236,9 @@ def main(arguments):
         print(f"seeds from {options.first}, of commit {commit}; again: ./dev test seeds --from {options.first}",
               flush=True)
     failed = 0
+    weights = weights_of([name for name, count in options.counts.items() if count is None])
     for name in options.counts:
-        run = run_of(options, name)
+        run = run_of(options, name, weights)
         run.go()
         failed += run.failed or not run.held
     return 1 if failed else 0

@@ -75,8 +75,16 @@ class Seeds(unittest.TestCase):
         for scenario in seeds.SHARES:
             self.assertRegex(said, scenario + r": [1-9][0-9]* seeds held, 0 failed")
 
+    def test_time_goes_to_what_guards_records_and_has_changed(self):
+        mirroring = [name for name in seeds.change_table.all_files(seeds.ROOT) if "/mirroring/" in name]
+        with mock.patch.multiple(seeds.change_table, git=lambda *words, check=True: "",
+                                 changed_files=lambda root, base: mirroring):
+            weights = seeds.weights_of(["echo", "backup", "mirror"])
+        self.assertEqual(weights, {"echo": 1, "backup": 20, "mirror": 80})
+
     def test_it_needs_no_git(self):
         with mock.patch.dict(os.environ, PATH=""):
+            self.assertEqual(seeds.weights_of(["mirror"]), {"mirror": 20})
             self.assertRegex(seeds.this_commit(), "^[0-9a-f]{8,9}$")
 
     def test_ci_runs_every_scenario(self):

@@ -31,6 +31,33 @@ def git(root: pathlib.Path, *words: str, check: bool = True) -> str:
     return subprocess.run(["git", "-C", root, *words], capture_output=True, text=True, check=check).stdout.strip()
 
 
+def default_base(root: pathlib.Path) -> str:
+    upstream = git(root, "rev-parse", "--verify", "@{upstream}", check=False)
+    release = git(root, "log", "-1", "--format=%H", "--diff-filter=A", "--", "tests/released/*/settings.txt")
+    return upstream or release or "HEAD"
+
+
+def changed_files(root: pathlib.Path, base: str) -> list[str]:
+    names = git(root, "diff", "-z", "--name-only", "--no-renames", base, "--")
+    names += git(root, "ls-files", "-z", "--others", "--exclude-standard")
+    return sorted(filter(None, names.split("\0")))
+
+
+def changed_parts(root: pathlib.Path, steps: Iterable[str]) -> dict[str, float]:
+    """For each step, the part of its files in src/ that differ from the default base. Without git, none does."""
+    try:
+        changed = set(changed_files(root, git(root, "merge-base", default_base(root), "HEAD")))
+    except (OSError, subprocess.CalledProcessError):
+        changed = set()
+    table, parts = read_table(root), {}
+    sources = [name for name in all_files(root) if name.startswith("src/")]
+    for step in steps:
+        paths = tuple(paths_of(table, step))
+        files = {name for name in sources if name.startswith(paths)}
+        parts[step] = len(files & changed) / max(len(files), 1)
+    return parts
+
+
 def all_files(root: pathlib.Path) -> list[str]:
     """The files that git does not ignore. Without git or a repository, all but what builds and runs leave behind."""
     try:

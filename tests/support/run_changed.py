@@ -10,7 +10,7 @@ import pathlib
 import subprocess
 import sys
 
-from change_table import digest_of, git, paths_of, read_table
+from change_table import changed_files, default_base, digest_of, git, paths_of, read_table
 from run_all import PASSED, Commands, Result, Results, print_table, run_steps, scenarios_of, suite_commands, suites_of
 
 # These ship the program, or limit its memory.
@@ -26,18 +26,6 @@ def steps_of(root: pathlib.Path) -> dict[str, Commands]:
     for name in suites_of(root):
         steps[name] = suite_commands(root, name, "release" if name.startswith(NEEDS_RELEASE) else "dev")
     return steps | {"asan": [["./dev", "test", "asan", "-L", "^unit$"]]}
-
-
-def default_base(root: pathlib.Path) -> str:
-    upstream = git(root, "rev-parse", "--verify", "@{upstream}", check=False)
-    release = git(root, "log", "-1", "--format=%H", "--diff-filter=A", "--", "tests/released/*/settings.txt")
-    return upstream or release or "HEAD"
-
-
-def changed_files(root: pathlib.Path, base: str) -> list[str]:
-    names = git(root, "diff", "-z", "--name-only", "--no-renames", base, "--")
-    names += git(root, "ls-files", "-z", "--others", "--exclude-standard")
-    return sorted(filter(None, names.split("\0")))
 
 
 def files_by_step(root: pathlib.Path, steps: list[str], changed: list[str]) -> dict[str, list[str]]:
