@@ -4,17 +4,22 @@
 
 Results and logs are kept in build/all. The next call goes on with the steps that have not passed. A result expires when
 the files of its step change, by tests/support/changed.txt.
+
+The suites that need only the release go first. They mostly wait, and the other steps' builds get the idle CPU time.
 """
 
 import argparse
+import contextlib
 import fcntl
 import json
+import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from change_table import all_files, digest_of, paths_of, read_table
@@ -23,6 +28,17 @@ PASSED, FAILED, NOT_RUN, EXPIRED = "passed", "FAILED", "not run", "expired"
 # The exit code of a suite that lacks a program which it cannot install.
 LACKS_A_PROGRAM = 77
 SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
+# What these steps would first spend half an hour on. A step still builds what is missing, and reports a failure.
+EARLY_BUILDS = {
+    **dict.fromkeys(["core", "lint", "parsers", "registry"], "./dev build dev"),
+    "asan": "./dev build asan",
+    "sanitized/address": "./dev build asan ottla",
+    "sanitized/thread": "./dev build tsan ottla",
+    "fuzzers": "./dev build fuzz $(./dev fuzz | sed s/^/fuzz_/)",
+    "arm64": "tests/suites/arm64/build ottla ottla_unit",
+    "builds/plain": "tests/suites/builds/plain/run --show-only",
+}
+BUILDS_LOCK = "build/all/builds.lock"
 
 Commands = list[list[str]]
 
@@ -51,7 +67,7 @@ def suite_commands(root: pathlib.Path, name: str, preset: str, *arguments: str) 
 def steps_of(root: pathlib.Path) -> dict[str, Commands]:
     steps = {"core": [["./dev", "test"], ["./dev", "test", "full"]], "lint": [["./dev", "lint"]]}
     steps["asan"] = [["./dev", "test", "asan"]]
-    steps["seeds"] = [["./dev", "test", "seeds", "--hours", "100"]]
+    steps["seeds"] = [["./dev", "test", "seeds", "--in", "release", "--hours", "100"]]
     for name in suites_of(root):
         steps[name] = suite_commands(root, name, "release", *SUITE_ARGUMENTS.get(name, []))
     return steps
@@ -118,12 +134,43 @@ def run_steps(root: pathlib.Path, steps: dict[str, Commands], results: Results, 
         print("interrupted")
 
 
+@contextlib.contextmanager
+def building_early(root: pathlib.Path, steps: list[str]) -> Iterator[None]:
+    """Holds BUILDS_LOCK until the builds of the steps have ended."""
+    builds = dict.fromkeys(EARLY_BUILDS[name] for name in steps if name in EARLY_BUILDS)
+    if not builds:
+        yield
+        return
+    # The builds install nothing, because a suite's installation would fail beside theirs.
+    subprocess.call(["./dev", "install"], cwd=root, stdin=subprocess.DEVNULL)
+    # Linux may share the CPU between sessions first, and then a process's own priority counts only within its session.
+    lines = ["echo 19 >/proc/self/autogroup", "chrt --idle --pid 0 $$", "export OTTLA_NO_INSTALL=1", *builds]
+    with (root / BUILDS_LOCK).open("w") as lock, (root / "build/all/builds.log").open("w") as log:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        builder = subprocess.Popen(["/bin/sh", "-c", "\n".join(lines)], cwd=root, stdin=subprocess.DEVNULL, stdout=log,
+                                   stderr=log, pass_fds=[lock.fileno()], start_new_session=True)
+    try:
+        yield
+    finally:
+        if builder.poll() is None:
+            os.killpg(builder.pid, signal.SIGTERM)
+        builder.wait()
+
+
+def in_running_order(steps: dict[str, Commands], wanted: list[str]) -> dict[str, Commands]:
+    """The wait for the early builds counts as the time of the first step that needs one."""
+    first = {name: steps[name] for name in wanted if name not in EARLY_BUILDS}
+    wait = ["/usr/bin/flock", BUILDS_LOCK, "/bin/true"]
+    return first | {name: [wait, *steps[name]] for name in wanted if name in EARLY_BUILDS}
+
+
 def print_table(results: dict[str, Result]) -> None:
     width = max(map(len, results))
     print(f"\n{'step':{width}}  result   minutes  source")
     for name, result in results.items():
         minutes = "" if result.outcome == NOT_RUN else f"{result.seconds / 60:.1f}"
         print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}".rstrip())
+    print(f"{'total':{width}}  {'':7}  {sum(result.seconds for result in results.values()) / 60:7.1f}")
     outcomes = [result.outcome for result in results.values()]
     counted = [PASSED, FAILED, NOT_RUN, *([EXPIRED] if EXPIRED in outcomes else [])]
     print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in counted))
@@ -156,8 +203,9 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     for name in options.steps:
         results[name] = Result()
     if not options.status:
-        chosen = {name: steps[name] for name in wanted}
-        run_steps(root, chosen, results, lambda name: source_of(root, name, all_files(root)))
+        with building_early(root, wanted):
+            chosen = in_running_order(steps, wanted)
+            run_steps(root, chosen, results, lambda name: source_of(root, name, all_files(root)))
     after = current_results(root, list(steps), results)
     print_table(after)
     return 0 if all(after[name].outcome == PASSED for name in options.steps or steps) else 1

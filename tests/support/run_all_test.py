@@ -106,7 +106,7 @@ class RunAll(unittest.TestCase):
         self.suite("a")
         self.suite("b", "kill -INT $PPID")
         self.suite("c")
-        self.assertEqual(self.run_all(), (1, ["a", "b"], "5 passed, 0 failed, 2 not run"))
+        self.assertEqual(self.run_all(), (1, ["a", "b"], "2 passed, 0 failed, 5 not run"))
         self.suite("b")
         self.assertEqual(self.run_all()[:2], (0, ["b", "c"]))
 
@@ -114,6 +114,22 @@ class RunAll(unittest.TestCase):
         self.suite("a", f"{sys.executable} {self.runner} b")
         self.suite("b")
         self.assertEqual(self.run_all("a"), (0, ["a", "b"], "2 passed, 0 failed, 4 not run"))
+
+    def test_a_build_runs_beside_the_suites_and_its_step_waits_for_it(self):
+        os.mkfifo(self.root / "build/meeting")
+        self.script("dev", """case "$*" in
+            "build asan") read -r word <build/meeting; echo "built beside $word" >>build/calls ;;
+            "test asan") echo tested >>build/calls ;;
+        esac""")
+        self.suite("a", "echo a | timeout 60 tee build/meeting")
+        self.assertEqual(self.run_all("asan", "a")[:2], (0, ["a", "built beside a", "tested"]))
+
+    def test_an_interruption_ends_the_builds(self):
+        os.mkfifo(self.root / "build/never")
+        self.script("dev", 'test "$*" != "build asan" || read -r word <build/never')
+        self.suite("a", "kill -INT $PPID")
+        self.assertEqual(self.run_all("asan", "a")[:2], (1, ["a"]))
+        subprocess.run(["flock", "--timeout", "60", self.root / "build/all/builds.lock", "true"], check=True)
 
     def test_a_suite_does_not_run_on_a_build_that_failed(self):
         self.script("dev", 'test "$1" != build')
