@@ -10,5 +10,5 @@ ottla_module(remote_backup PROTOCOL COLD
         backup/packs.cc backup/point_history.cc backup/point_merge.cc backup/repeated_commits.cc backup/restore_point.cc
         backup/metadata_changes.cc backup/restore_progress.cc backup/roll_call.cc backup/saved_metadata.cc
         backup/coverage.cc backup/log_tail.cc backup/offset_barrier.cc backup/part_lists.cc
-    UNIT backup/findings.cc backup/later_backups.cc
+    UNIT backup/findings.cc backup/later_backups.cc backup/log_ends.cc
         backup/removal_history.cc backup/topic_policies.cc)

@@ -82,9 +82,9 @@ class Transaction:
         found = self.call("InitProducerId", 4, {"transactional_id": name, "transaction_timeout_ms": 900_000})
         self.identity = {"transactional_id": name, **{key: found[key] for key in ("producer_id", "producer_epoch")}}
 
-    def write(self, topic, value):
+    def write(self, topic, value, key=None):
         producer = (self.identity["producer_id"], self.identity["producer_epoch"], 0)
-        records = seal(1, record(0, value.encode()), int(time.time() * 1000), producer, TRANSACTIONAL)
+        records = seal(1, record(0, value.encode(), key), int(time.time() * 1000), producer, TRANSACTIONAL)
         data = [{"name": topic, "partition_data": [{"index": 0, "records": records}]}]
         name = self.identity["transactional_id"]
         self.call("Produce", 12, {"transactional_id": name, "acks": -1, "timeout_ms": 30_000, "topic_data": data})

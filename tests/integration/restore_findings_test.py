@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import tempfile
+import time
 import unittest
 
 from continuous_backup_test import KEYED, SMALL, TOPICS, Transaction, call, lines
@@ -85,39 +86,77 @@ class Behind(RestoreCase):
 
         create_on(2, "idle")
         create_on(3, "orders")
-        wait_for_backup(cluster, "idle", "orders")
+        create_on(2, "moved")
+        wait_for_backup(cluster, "idle", "orders", "moved")
         last.overrides.append(f"ottla.remote.storage={self.enterContext(tempfile.TemporaryDirectory())}")
         last.restart("stop")
         produce(cluster, "orders", numbers(100, 200))
         create_on(3, "new")
-        wait_until(lambda: "behind: orders" in (points(first)[-1]["findings"] or ""))
+        moves = [{"name": "moved", "partitions": [{"partition_index": 0, "replicas": [3]}]}]
+        call(cluster, "AlterPartitionReassignments", 0, {"topics": moves, "timeout_ms": 30_000})
+        wait_until(lambda: re.search("behind: [^;]*, since[^;]*, since", points(first)[-1]["findings"] or ""))
         done = restore(first, "--dry-run")
         self.assertRegex(
-            done.stderr.decode(), r"warning: the backup of 1 topic\(s\) is behind.*: orders \(\d\d s, since"
+            done.stderr.decode(), r"warning: the backup of 2 topic\(s\) is behind.* orders \(\d\d s, since"
         )
         self.assertRegex(done.stderr.decode(), r"warning: .* come back empty: new \(\d+ s, since")
         report = report_of(done)
         self.assertGreater(report["idle", 0]["as_of"], report["orders", 0]["as_of"] + 10_000)
         # With this interval, an upload is overdue after 18 s, and a confirmation after 75 s at the earliest.
         errors = self.dry_run(first, "--override", "ottla.backup.interval.ms=12000")
-        self.assertRegex(errors, r"ottla: 1 topic\(s\) have no recent report.* idle or cut off.*: orders \(\d\d s, ")
+        self.assertRegex(errors, r"ottla: 2 topic\(s\) have no recent report.* idle or cut off.* orders \(\d\d s, ")
+        self.assertRegex(errors, r"idle or cut off.* moved \(\d\d s, ")
 
     def test_records_behind_an_open_transaction_are_named_in_an_idle_cluster(self):
         node = self.broker()
-        kinds = {"plain": [], "tiered": TIERED}
-        for topic, settings in kinds.items():
+        transaction = Transaction(node, "slow")
+        for topic, settings in TOPICS.items():
             create(node, topic, settings)
-            produce(node, topic, ["first"])
-        wait_for_backup(node, *kinds)
-        transaction = Transaction(node, "slow").write("plain", "undecided").write("tiered", "undecided")
+        create(node, "idle", TOPICS["compacted"])
+        for topic in ("plain", "tiered", "idle"):
+            produce(node, topic, ["key:first"], *KEYED)
+        wait_for_backup(node, "idle", *TOPICS)
+        for topic in TOPICS:
+            transaction.write(topic, "undecided", b"key")
         produce(node, "plain", numbers(0, 100))
         # With this interval, no confirmation is due within two minutes.
         options = ("--override", "ottla.backup.interval.ms=30000")
-        errors = self.wait_for_finding(node, "the backup of 2 topic(s) lacks records", *options)
-        self.assertEqual(sorted(re.findall(r"(\w+) \(\d+ s, since", errors)), ["plain", "tiered"])
+        errors = self.wait_for_finding(node, "the backup of 3 topic(s) lacks records", *options)
+        self.assertEqual(sorted(re.findall(r"(\w+) \(\d+ s, since", errors)), sorted(TOPICS))
+        self.assertRegex(points(node, "--topic", "compacted", *options)[-1]["findings"], r"lagging: compacted \(\d+ s")
         transaction.end(False)
         wait_until(lambda: "lacks records" not in self.dry_run(node, *options))
         self.assertEqual(report_of(restore(node, "--dry-run"))["plain", 0]["end_offset"], 103)
+
+    def test_the_end_of_one_transaction_does_not_hide_the_records_behind_another(self):
+        node = Broker(*self.settings)
+        clock = with_clock(self, node)
+        self.enterContext(node)
+        first, second = Transaction(node, "first"), Transaction(node, "second")
+        for topic, settings in TOPICS.items():
+            create(node, topic, settings)
+        wait_for_backup(node, *TOPICS)
+
+        def rows():
+            report = report_of(restore(node, "--dry-run"))
+            return [report[topic, 0] for topic in TOPICS]
+
+        wait_until(lambda: all(row["as_of"] for row in rows()))
+        for topic in TOPICS:
+            first.write(topic, "restored", b"first")
+            second.write(topic, "undecided", b"second")
+            produce(node, topic, ["key:acknowledged"], *KEYED)
+        acknowledged_at = time.time() * 1000
+        clock.set(600)
+        self.wait_for_finding(node, "the backup of 3 topic(s) is behind")
+        first.end(True)
+        wait_until(lambda: [row["end_offset"] for row in rows()] == [1, 1, 1])
+        self.assertLess(max(row["as_of"] for row in rows()), acknowledged_at)
+        named = [f"{topic} (10 min, since" for topic in TOPICS]
+        wait_until(lambda: all(text in doctor(node) for text in named))
+        for shown in (self.dry_run(node), points(node)[-1]["findings"], self.come_back(node)):
+            self.assertEqual([text for text in named if text not in shown], [], shown)
+        self.assertEqual([consume(node, topic) for topic in TOPICS], [["restored"]] * 3)
 
     def test_a_stuck_partition_is_named_and_holds_groups_back_only_up_to_the_bound(self):
         node = Broker(*self.settings, SMALL)
@@ -135,7 +174,7 @@ class Behind(RestoreCase):
         for group in ("busy", *many):
             commit(node, group, "input", 50)
         Transaction(node, "once").write("output", "lost").commit_offset("once", "input", 50).end(True)
-        self.assertNotIn("may skip", self.wait_for_finding(node, "112 group(s) are held back"))
+        self.assertNotIn("may skip", self.wait_for_finding(node, "111 group(s) are held back"))
 
         clock.set(3 * 3600)
         self.wait_for_finding(node, "output (3 h 0 min")
@@ -211,9 +250,11 @@ class Behind(RestoreCase):
         reset = ["by-admin", "epochs", "forward", "seeded", "skipped"]
         expected |= dict.fromkeys(reset, 70)
         errors = self.come_back(node)
+        advice = "(if a tool has just reset them, repeat that with `ottla group reset-offsets`)"
         self.assertIn(f"were reset just before the point: {', '.join(reset)}\n", errors)
-        self.assertIn("have no earlier offset: new\n", errors)
-        self.assertRegex(errors, r"held back, and repeat their last input: .*assigned \(")
+        self.assertIn(f"have no earlier offset {advice}: new\n", errors)
+        self.assertRegex(errors, rf"repeat their last input {re.escape(advice)}: .*assigned \(")
+        self.assertRegex(errors, r"repeat their last input: .*member \(")
         self.assertEqual({group: positions(node, group).get("input") for group in expected}, expected)
         self.assertEqual([positions(node, group)["trimmed"] for group in ("trimming", "seeded")], [50, 80])
         self.assertEqual(do(node, f"{share} 10").split(), numbers(100, 110))
@@ -451,6 +492,13 @@ class OneTopic(RestoreCase):
             mirror_back(procedure, drill, topic)
             self.assertTrue((offset(live, topic, LOG_END), consume(live, topic)) == expected[topic], topic)
         self.assertEqual(positions(live, "billing"), dict.fromkeys(kinds, 2))
+        # Step 5.
+        self.assertEqual(overrides(live, "tiered"), overrides(drill, "tiered") | {"local.retention.bytes": "-2"})
+        do(live, "config alter topic tiered --unset local.retention.bytes")
+        self.assertEqual([overrides(live, topic) for topic in kinds], [overrides(drill, topic) for topic in kinds])
+        produce(live, "tiered", lines(1500, 3000, 1000))
+        wait_until(lambda: offset(live, "tiered", LOCAL_START) > 1500)
+        self.assertTrue(consume(live, "tiered") == lines(0, 3000, 1000))
         drill.kill()
         wait_for_backup(live, *kinds)
 

@@ -82,6 +82,8 @@ Result<HeldPositions::Verdict> HeldPositions::on_commit(const Place& place,
     }
     const Verdict verdict = judge(place, id, commit.value.offset, is_reset);
     positions_.at(id).has_leader_epoch = has_leader_epoch;
+    if (verdict != Verdict::take && !has_members && !place.is_transactional)
+        groups_[std::get<0>(id)].may_be_reset = true;
     return verdict;
 }
 

@@ -29,11 +29,6 @@ bool has_batches(const remote::PartitionBackup& backup) {
            backup.records_end() > backup.log_start;
 }
 
-/// Of a leader that runs version 0.6 or later (features/backup/partition_copier.h).
-bool has_backlog(const remote::PartitionBackup& backup) {
-    return backup.tail && backup.written > backup.tail->complete_at;
-}
-
 /// With the default cleanup.policy, which may have been in the brokers' files.
 Settings settings_at(const RestorePlan& plan) {
     RestorePlan copy{.image = plan.image};
@@ -111,7 +106,7 @@ Task<Status> append_links(PointReader& points,
         if (backup->records_end() == partition.end()) {
             if (auto& tail = partition.head.tail)
                 tail->complete_at = std::max(tail->complete_at, remote::complete_at(*backup));
-            if (has_backlog(*backup))
+            if (remote::has_backlog(*backup))
                 partition.head.written = std::max(partition.head.written, backup->written);
         }
         if (!has_batches(*backup) || backup->records_end() <= partition.end()) continue;
@@ -150,9 +145,11 @@ public:
     }
 
     /// `reported`: the partition's last backup. `found`: its other findings.
+    /// `leader_epoch`: the partition's in the point's metadata.
     void add(const remote::PartitionEvidence& partition,
              const remote::PartitionBackup& reported,
-             const std::vector<remote::BackupFinding>& found) {
+             const std::vector<remote::BackupFinding>& found,
+             LeaderEpoch leader_epoch) {
         WallTime& last = last_reports_.try_emplace(reported.writer, kNoTimestamp).first->second;
         last = std::max({last, reported.written, remote::complete_at(reported)});
         if (!found.empty() || partition.confirmation_due == kNoTimestamp ||
@@ -170,13 +167,14 @@ public:
                                 .age_ms = age_ms},
                                reported.writer,
                                partition.expected,
-                               partition.source == RecordSource::tail});
+                               reported.leader_epoch < leader_epoch});
     }
 
-    /// A leader's report has every backlog of a tail, but a copy has no way to show one.
+    /// A broker's report has the backlog of every partition that it still leads.
     void append_to(std::vector<remote::BackupFinding>& findings) const {
-        for (const auto& [finding, writer, expected, is_tail] : candidates_) {
-            if (!is_tail || expected.value() - last_reports_.at(writer).value() > max_upload_ms_)
+        for (const auto& [finding, writer, expected, has_new_leader] : candidates_) {
+            if (has_new_leader ||
+                expected.value() - last_reports_.at(writer).value() > max_upload_ms_)
                 findings.push_back(finding);
         }
     }
@@ -186,7 +184,7 @@ private:
         remote::BackupFinding finding;
         uint64_t writer = 0;
         WallTime expected;
-        bool is_tail = false;
+        bool has_new_leader = false;
     };
 
     int64_t max_upload_ms_ = 0;
@@ -309,8 +307,9 @@ Status LaterRecords::prepare(RestorePlan& plan, Attach attach) const {
     }
     for (RestoredPartition& partition : plan.partitions) {
         const auto later = after(plan, partition);
-        if (later.is_last && !later.links.empty() && later.links.back().backup->tail)
-            partition.continued_at = later.links.back().backup->tail->complete_at;
+        if (!later.is_last || later.links.empty()) continue;
+        const remote::PartitionBackup& last = *later.links.back().backup;
+        if (last.tail) partition.continued_at = std::max(last.written, last.tail->complete_at);
     }
     return {};
 }
@@ -365,13 +364,15 @@ remote::PartitionEvidence LaterRecords::evidence_of(const RestorePlan& plan,
     if (partition.is_held_back()) {
         evidence.held_since =
             head.written != kNoTimestamp ? head.written : began_at(*partition.stored);
-        evidence.as_of = partition.stored->written;
+        evidence.as_of = remote::complete_at(*partition.stored);
     }
     if (!partition.stored && !head.tail) evidence.as_of = partition.unsaved_since;
-    evidence.is_unfinished = head.tail && evidence.as_of == kNoTimestamp;
-    if (evidence.is_unfinished) evidence.as_of = began_at(head);
+    const remote::PartitionBackup& newest = partition.is_held_back() ? *partition.stored : head;
+    const bool has_backlog = remote::has_backlog(newest);
+    evidence.is_unfinished = (head.tail || has_backlog) && evidence.as_of == kNoTimestamp;
+    if (evidence.is_unfinished) evidence.as_of = began_at(newest);
     evidence.lacks_records =
-        partition.was_read_further || (has_backlog(head) && plan.is_confirmed(partition));
+        partition.was_read_further || (has_backlog && plan.is_confirmed(partition));
     if (plan.is_confirmed(partition) || evidence.is_unfinished) {
         evidence.expected = plan.point.time;
     } else if (head.tail) {
@@ -420,7 +421,10 @@ std::vector<remote::BackupFinding> LaterRecords::judge(const RestorePlan& plan,
             if (const auto links = after(plan, partition).links; !links.empty())
                 reported = links.back().backup;
         }
-        if (reported) silent.add(evidence, *reported, found);
+        if (reported)
+            silent.add(
+                evidence, *reported, found,
+                plan.image.partition(partition.name.topic, partition.name.index)->leader_epoch);
         for (const auto& [from, end] : partition.gaps)
             findings.push_back(
                 {.kind = remote::BackupFinding::Kind::left_out,

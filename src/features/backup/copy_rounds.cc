@@ -211,7 +211,7 @@ Task<Status> CopyRounds::publish(CopyRound& round) {
     co_return Status();
 }
 
-Task<Status> CopyRounds::write_report(const CopyRound& round) {
+Task<Status> CopyRounds::write_report(CopyRound& round) {
     remote::BackupReport report;
     report.broker = services_.node.id;
     report.retention = remote::retention_settings(services_.metadata.settings());

@@ -59,7 +59,7 @@ private:
     void set_limits(CopyRound& round);
     Task<Status> upload_packs();
     Task<Status> publish(CopyRound& round);
-    Task<Status> write_report(const CopyRound& round);
+    Task<Status> write_report(CopyRound& round);
 
     const broker::Services& services_;
     broker::RemoteLogs& logs_;

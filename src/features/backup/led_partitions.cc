@@ -34,11 +34,6 @@ bool is_backed_up(replication::Partition& partition) {
     return partition.replicas().is_leading() && !partition.log().is_offline();
 }
 
-bool waits_for_transaction(replication::Partition* partition, const PartitionCopier& copier) {
-    return partition != nullptr && copier.records_end() < partition->high_watermark() &&
-           copier.records_end() >= partition->log().last_stable_offset();
-}
-
 }  // namespace
 
 LedPartitions::LedPartitions(const broker::Services& services, broker::RemoteLogs& logs)
@@ -93,10 +88,6 @@ Task<bool> LedPartitions::find_changed(CopyRound& round) {
         replication::Partition* const partition = services_.partitions.find(at->first);
         const bool stays = partition != nullptr && is_backed_up(*partition) &&
                            partition->leadership().epoch == at->second.copier.epoch();
-        PartitionCopier& copier = at->second.copier;
-        // As a change, it also wakes the broker that writes the points.
-        if (stays && waits_for_transaction(partition, copier) && copier.note_backlog(round))
-            round.has_changes = true;
         at = stays ? std::next(at) : entries_.erase(at);
         if (slice.is_over()) co_await slice.yield();
     }
@@ -175,7 +166,7 @@ void LedPartitions::note_outcome(const broker::PartitionKey& key,
                  fmt::format("{}-{}: {}", topic->name, key.index.value(), outcome.error().detail));
 }
 
-Task<bool> LedPartitions::confirm(const CopyRound& round) {
+Task<bool> LedPartitions::confirm(CopyRound& round) {
     // All brokers confirm in the same round, so one point has all their reports.
     const int64_t now = services_.ports.runtime.wall_time().value();
     const WallTime due{now -
@@ -183,12 +174,9 @@ Task<bool> LedPartitions::confirm(const CopyRound& round) {
     bool has_confirmed = false;
     TimeSlice slice(services_.ports.runtime);
     for (auto& [key, entry] : entries_) {
-        const bool is_waiting =
-            entry.is_tail_queued ||
-            (round.has_changes &&
-             waits_for_transaction(services_.partitions.find(key), entry.copier));
-        if (entry.copier.confirm(due, round) || (is_waiting && entry.copier.note_backlog(round)))
-            has_confirmed = true;
+        if (entry.copier.confirm(due, round)) has_confirmed = true;
+        // As a change, it also wakes the broker that writes the points.
+        if (entry.copier.note_backlog(round)) round.has_changes = true;
         if (slice.is_over()) co_await slice.yield();
     }
     co_return has_confirmed;
@@ -309,6 +297,8 @@ Task<OldestUnsaved> LedPartitions::find_oldest_unsaved(remote::RestorePointPtr p
                                  partition.log_name().topic)
                  .is_opted_out;
         if (form.is_current() || awaits_segments) {
+            if (const auto entry = entries_.find(key); entry != entries_.end())
+                entry->second.copier.note_log_end(partition);
             const bool is_known = arrivals_.insert(before.extract(key)).inserted;
             Arrivals& arrivals = arrivals_[key];
             std::erase_if(arrivals, [saved](const auto& one) { return one.first <= saved; });

@@ -26,8 +26,8 @@ public:
     Task<bool> copy(CopyRound& round, Priority priority);
     Task<bool> has_work();
     Task<bool> add_to(remote::BackupReport& report, const CopyRound& round);
-    /// Says of idle partitions that their backups are still complete. Returns whether that needs a report.
-    Task<bool> confirm(const CopyRound& round);
+    /// Says of each backup whether it is still complete. Returns whether an idle one needs a report.
+    Task<bool> confirm(CopyRound& round);
     /// Notes the log ends that the backups have to reach to pass it (remote/backup/offset_barrier.h).
     Task<bool> note_barrier(uint64_t barrier);
     /// Returns whether it has yet to be passed here.

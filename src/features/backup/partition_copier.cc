@@ -36,6 +36,10 @@ bool lacks_a_pack(const Parts& parts, const remote::RestorePoint& point, ExtentO
     return !point.missing_packs.empty() && std::ranges::any_of(parts, is_missing, extent_of);
 }
 
+bool is_current(const remote::PartitionBackup& backup) {
+    return BackupForm{backup.kind, backup.tail.has_value()}.is_current();
+}
+
 }  // namespace
 
 BackupForm backup_form(const broker::Services& services, const replication::Partition& partition) {
@@ -125,6 +129,8 @@ bool PartitionCopier::is_own(const remote::PartitionBackup& backup, const CopyRo
 }
 
 bool PartitionCopier::needs_update(replication::Partition& partition, const CopyRound& round) {
+    note_log_end(partition);
+    due_end_ = partition.high_watermark();
     const remote::PartitionBackupPtr stored = round.point.find({key_.topic_id, key_.index});
     if (backups_.follow(stored, stored && is_own(*stored, round))) {
         copied_.reset();
@@ -154,40 +160,67 @@ bool PartitionCopier::needs_tail_step(const CopyRound& round) const {
 Task<Result<bool>> PartitionCopier::step_tail(CopyRound& round) {
     if (!needs_tail_step(round)) co_return true;
     remote::PartitionBackup next = backups_.latest();
-    const LedPartition led{services_, key_, epoch_};
     std::set<std::string> keys;
-    CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round, keys));
+    CO_TRY(const bool is_complete, co_await extend_tail(next, round, keys));
     if (next.records_end() == records_end() && next.tail->recent == backups_.latest().tail->recent)
         co_return true;
-    backups_.add(std::move(next));
+    add_revision(std::move(next));
     round.has_changes = true;
     co_return is_complete;
 }
 
+Task<Result<bool>> PartitionCopier::extend_tail(remote::PartitionBackup& next,
+                                                CopyRound& round,
+                                                std::set<std::string>& keys) {
+    CO_TRY(const replication::Partition* const partition, leader());
+    next.written = note_log_end(*partition);
+    const LedPartition led{services_, key_, epoch_};
+    co_return co_await copy_to_tail(led, next, round, keys);
+}
+
+WallTime PartitionCopier::note_log_end(const replication::Partition& partition) {
+    const WallTime now = services_.ports.runtime.wall_time();
+    // A new leader's high watermark may be below records that are acknowledged.
+    if (partition.has_led_since(epoch_))
+        log_ends_.note(std::max(partition.high_watermark(), partition.replicas().epoch_start()),
+                       now);
+    return now;
+}
+
+WallTime PartitionCopier::complete_at(const remote::PartitionBackup& next) {
+    const remote::PartitionBackup& last = backups_.latest();
+    const bool continues =
+        next.history_start == last.history_start && next.records_end() >= last.records_end();
+    return log_ends_.complete_at(next.records_end())
+        .value_or(continues ? remote::complete_at(last) : kNoTimestamp);
+}
+
+void PartitionCopier::add_revision(remote::PartitionBackup next) {
+    remote::set_complete_at(next, complete_at(next));
+    backups_.add(std::move(next));
+}
+
 bool PartitionCopier::confirm(WallTime due, const CopyRound& round) {
     const remote::PartitionBackup& last = backups_.latest();
-    if (remote::complete_at(last) >= due || update_ || !is_own(last, round) ||
-        (!last.tail && last.kind != BackupKind::batches))
+    if (remote::complete_at(last) >= due || update_ || !is_own(last, round) || !is_current(last))
         return false;
     const Result<replication::Partition*> partition = leader();
     if (!partition || last.records_end() < (*partition)->high_watermark()) return false;
-    remote::PartitionBackup next = last;
-    (next.tail ? next.tail->complete_at : next.written) = services_.ports.runtime.wall_time();
-    backups_.add(std::move(next));
+    note_log_end(**partition);
+    add_revision(last);
     return true;
 }
 
 bool PartitionCopier::note_backlog(const CopyRound& round) {
     const remote::PartitionBackup& last = backups_.latest();
-    const Result<replication::Partition*> partition = leader();
-    if (!partition || update_ || !last.tail || !is_own(last, round) ||
-        last.generation != round.point.name.generation || last.written > last.tail->complete_at ||
-        last.tail->end >= (*partition)->high_watermark())
+    if (last.records_end() >= due_end_ || !is_current(last) || remote::has_backlog(last) ||
+        !is_own(last, round) || last.generation != round.point.name.generation || !leader())
         return false;
     remote::PartitionBackup next = last;
-    next.written =
-        std::max(services_.ports.runtime.wall_time(), WallTime{last.tail->complete_at.value() + 1});
-    backups_.add(std::move(next));
+    next.written = WallTime{complete_at(last).value() + 1};
+    // The time of a copy must stay before that of the tombstones which it lacks (log_copy.h).
+    if (next.tail) next.written = std::max(next.written, services_.ports.runtime.wall_time());
+    add_revision(std::move(next));
     return true;
 }
 
@@ -211,13 +244,14 @@ Result<PartitionCopier::Update> PartitionCopier::begin(const CopyRound& round,
     if (partition->high_watermark() < partition->replicas().epoch_start())
         return fail(ErrorCode::would_block);
     const remote::PartitionBackup& last = backups_.latest();
-    const WallTime now = services_.ports.runtime.wall_time();
+    const WallTime now = note_log_end(*partition);
     const BackupForm form =
         is_replacement ? backup_form(services_, *partition) : current_form(*partition);
     Update update{last, state_of(*partition, form), log.last_stable_offset(),
                   cleaner_state(*partition), partition->purges().info(last.end).count};
     remote::PartitionBackup& next = update.next;
     next.kind = form.kind;
+    if (last.kind == BackupKind::batches) next.aborted.clear();
     next.generation = round.point.name.generation;
     const bool has_lost = has_lost_records(*partition, round);
     if (has_lost) next.history_start = std::max(now, WallTime{last.history_start.value() + 1});
@@ -335,8 +369,7 @@ Task<Result<bool>> PartitionCopier::advance_replacement(CopyRound& round) {
         if (!is_complete) co_return false;
     }
     if (next.tail) {
-        const LedPartition led{services_, key_, epoch_};
-        CO_TRY(const bool is_complete, co_await copy_to_tail(led, next, round, update.keys));
+        CO_TRY(const bool is_complete, co_await extend_tail(next, round, update.keys));
         round.has_changes = true;
         if (!is_complete) co_return false;
         if (next.tail->end < update.target) co_return fail(ErrorCode::would_block);
@@ -455,11 +488,7 @@ Status PartitionCopier::finish(Update& update, CopyRound& round) {
     TRY(replication::Partition* const partition, leader());
     remote::PartitionBackup& next = update.next;
     next.last_epoch = partition->log().epoch_at(next.end - 1);
-    if (next.tail) {
-        next.tail->last_epoch = partition->log().epoch_at(next.tail->end - 1);
-        if (next.tail->complete_at == kNoTimestamp && next.tail->end >= update.target)
-            next.tail->complete_at = next.written;
-    }
+    if (next.tail) next.tail->last_epoch = partition->log().epoch_at(next.tail->end - 1);
     // The copy may have got further than the state that it began with.
     next.is_held_back = is_held_back(*partition);
     copied_ = update.state;
@@ -472,9 +501,7 @@ Status PartitionCopier::finish(Update& update, CopyRound& round) {
     if (has_same_content && next.end == last.end) return {};
     // Repeated commits move only the end, which can wait for another report.
     if (!has_same_content || !commits_) round.has_changes = true;
-    if (next.tail && next.tail->end >= partition->high_watermark())
-        next.tail->complete_at = std::max(next.tail->complete_at, next.written);
-    backups_.add(std::move(next));
+    add_revision(std::move(next));
     return {};
 }
 

@@ -6,7 +6,7 @@
 // that now needs one. The old backup goes on getting new records until the replacement has all of them too.
 //
 // Invariants: a backup ends below the one that it follows only with a later `history_start`. It is written later
-// than its tail's `complete_at` only if the log has more records, and a restore reports that as a backlog.
+// than its `complete_at` only if the log has more records, and a restore reports that as a backlog.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,7 @@
 #include "contracts/remote_logs.h"
 #include "features/backup/copy_round.h"
 #include "remote/backup/backup_revisions.h"
+#include "remote/backup/log_ends.h"
 #include "remote/backup/repeated_commits.h"
 #include "replication/partition.h"
 #include "shard/services.h"
@@ -58,8 +59,10 @@ public:
     Task<Result<bool>> step_replacement(CopyRound& round);
     /// Renews the time of a complete backup that is older than `due`, and returns whether it has.
     bool confirm(WallTime due, const CopyRound& round);
-    /// For a tail whose step still waits. Returns whether the backup did not say before that it lacks records.
+    /// Marks a backup that lacks records which the log had when the round began. Returns whether that is new.
     bool note_backlog(const CopyRound& round);
+    /// May be called at any time, and makes the time of a backup with a backlog more exact. Returns the time.
+    WallTime note_log_end(const replication::Partition& partition);
     void add_to(remote::BackupReport& report, const CopyRound& round) const;
     [[nodiscard]] Offset records_end() const { return backups_.latest().records_end(); }
 
@@ -109,12 +112,21 @@ private:
     Task<Result<Chain>> read_batches(Update& update, Commits& commits, const CopyRound& round);
     void fit_tail(remote::PartitionBackup& next, const CopyRound& round) const;
     Status finish(Update& update, CopyRound& round);
+    Task<Result<bool>> extend_tail(remote::PartitionBackup& next,
+                                   CopyRound& round,
+                                   std::set<std::string>& keys);
+    /// Of the latest backup, or of one that is to follow it.
+    WallTime complete_at(const remote::PartitionBackup& next);
+    void add_revision(remote::PartitionBackup next);
 
     const broker::Services& services_;
     broker::RemoteLogs& logs_;
     const broker::PartitionKey key_;
     const LeaderEpoch epoch_;
     remote::BackupRevisions backups_;
+    remote::LogEnds log_ends_;
+    /// The high watermark when the round began.
+    Offset due_end_{0};
     std::optional<LogState> copied_;
     /// When this leader last copied the whole log.
     CleanerState cleaner_at_copy_{kNoOffset, 0};

@@ -116,10 +116,7 @@ Task<Result<bool>> copy_to_tail(LedPartition leader,
         keys.insert(tail.parts.back().extent.key);
     }
     tail.last_epoch = partition->log().epoch_at(tail.end - 1);
-    const bool is_complete = tail.end >= target || batches.bytes.size() < range.max_bytes;
-    if (is_complete) tail.complete_at = now;
-    backup.written = now;
-    co_return is_complete;
+    co_return tail.end >= target || batches.bytes.size() < range.max_bytes;
 }
 
 }  // namespace ottla::backup

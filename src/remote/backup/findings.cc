@@ -89,7 +89,8 @@ void judge_age(const PartitionEvidence& partition,
         return finding;
     };
     if (partition.is_unfinished) {
-        add(FindingKind::behind, partition.as_of).reason = "which were still being copied";
+        add(FindingKind::behind, partition.as_of).reason =
+            "which were still being copied or behind an open transaction";
     } else if (age_at(partition.expected, partition.as_of) > max_lag_ms) {
         add(FindingKind::behind, partition.as_of);
     } else if (partition.later.end <= partition.end && partition.expected != kNoTimestamp) {
@@ -143,8 +144,7 @@ bool is_silence(FindingKind kind, std::string_view reason) {
 }
 
 size_t max_names_of(FindingKind kind, std::string_view reason) {
-    if (is_silence(kind, reason)) return kNamesPerLine;
-    return kind == FindingKind::group_repeats ? kMaxRepeatingGroups : SIZE_MAX;
+    return kind == FindingKind::group_repeats && reason.empty() ? kMaxRepeatingGroups : SIZE_MAX;
 }
 
 std::string sentence_of(FindingKind kind, std::string_view reason, size_t count) {
@@ -178,8 +178,7 @@ std::string sentence_of(FindingKind kind, std::string_view reason, size_t count)
             if (is_silence(kind, reason))
                 return fmt::format(
                     "{} topic(s) have no recent report, so anything that was written in that time "
-                    "is missing (their leaders were idle or cut off, or a transaction was open in "
-                    "a compacted topic)",
+                    "is missing (their leaders were idle or cut off)",
                     count);
             return fmt::format("the backup of {} topic(s) {} written in that time", count, reason);
         case FindingKind::left_out:
@@ -193,7 +192,8 @@ std::string sentence_of(FindingKind kind, std::string_view reason, size_t count)
         case FindingKind::group_held:
             return fmt::format("{} group(s) are held back {}", count, reason);
         case FindingKind::group_repeats:
-            return fmt::format("{} group(s) are held back, and repeat their last input", count);
+            return fmt::format("{} group(s) are held back, and repeat their last input{}", count,
+                               reason);
     }
     return {};
 }
@@ -272,13 +272,18 @@ void judge_group(const std::string& name,
     } else if (group.was_reset) {
         add(FindingKind::group_may_skip, "they were reset just before the point");
     }
+    const std::string advice =
+        group.may_be_reset
+            ? " (if a tool has just reset them, repeat that with `ottla group reset-offsets`)"
+            : "";
     if (group.is_at_log_start) {
-        add(FindingKind::group_held, "to the log start, because they have no earlier offset");
+        add(FindingKind::group_held,
+            "to the log start, because they have no earlier offset" + advice);
     } else if (age_at(point, group.withheld_since) > kMaxOffsetHoldMs) {
         add(FindingKind::group_held, "beyond the bound, because they commit in transactions",
             group.withheld_since);
     } else if (group.withheld_since != kNoTimestamp) {
-        add(FindingKind::group_repeats, {}, group.withheld_since);
+        add(FindingKind::group_repeats, advice, group.withheld_since);
     }
 }
 

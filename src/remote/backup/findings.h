@@ -111,6 +111,8 @@ struct GroupEvidence {
     bool was_reset = false;
     /// It had no earlier offset.
     bool is_at_log_start = false;
+    /// A withheld commit was made without members or a transaction, as a tool's reset is.
+    bool may_be_reset = false;
     /// Of its first commit that does not come back.
     WallTime withheld_since = kNoTimestamp;
 };

@@ -225,7 +225,25 @@ uint64_t PartitionBackup::content_bytes() const {
 
 WallTime complete_at(const PartitionBackup& backup) {
     if (backup.tail) return backup.tail->complete_at;
-    return backup.kind == PartitionBackup::Kind::batches ? backup.written : kNoTimestamp;
+    if (backup.kind != PartitionBackup::Kind::batches) return kNoTimestamp;
+    // An older leader carries both numbers over, but changes `written`.
+    if (backup.aborted.size() != 2 || backup.aborted[0].value() != backup.written.value())
+        return backup.written;
+    return std::min(std::max(WallTime{backup.aborted[1].value()}, kNoTimestamp), backup.written);
+}
+
+void set_complete_at(PartitionBackup& backup, WallTime time) {
+    if (backup.tail) backup.tail->complete_at = time;
+    if (backup.kind != PartitionBackup::Kind::batches) return;
+    backup.written = std::max(backup.written, time);
+    backup.aborted.clear();
+    if (time < backup.written)
+        backup.aborted = {ProducerId{backup.written.value()}, ProducerId{time.value()}};
+}
+
+bool has_backlog(const PartitionBackup& backup) {
+    return (backup.tail || backup.kind == PartitionBackup::Kind::batches) &&
+           backup.written > complete_at(backup);
 }
 
 PartitionBackupPtr RestorePoint::find(const PartitionId& id) const {

@@ -51,7 +51,7 @@ struct LogTail {
     Offset start{0};
     Offset end{0};
     LeaderEpoch last_epoch = kNoLeaderEpoch;
-    /// When it last reached the last stable offset. The leader of an idle log renews this (findings.h).
+    /// When the log last had no record behind `end`. The leader of an idle log renews this (findings.h).
     WallTime complete_at = kNoTimestamp;
     std::vector<TailPart> parts;
     /// Behind the parts, in shared packs.
@@ -77,6 +77,7 @@ struct PartitionBackup {
     /// Of the offset before `end`.
     LeaderEpoch last_epoch = kNoLeaderEpoch;
     /// For segments: the producers whose transaction is open at `end` and was aborted later.
+    /// A copy has no such producers, and stores its backlog here (`set_complete_at`).
     std::vector<ProducerId> aborted;
     std::vector<Extent> extents;
     // Of format 2.
@@ -106,6 +107,10 @@ struct PartitionBackup {
 
 /// When the backup last had all of its log. kNoTimestamp if it never had, or has only remote segments.
 WallTime complete_at(const PartitionBackup& backup);
+/// After the last change of `written`. It has no effect on a backup that has only remote segments.
+void set_complete_at(PartitionBackup& backup, WallTime time);
+/// The log had more records when it was written. Only leaders from version 0.6 on keep to that.
+bool has_backlog(const PartitionBackup& backup);
 
 using PartitionId = std::pair<Uuid, PartitionIndex>;
 using PartitionBackupPtr = std::shared_ptr<const PartitionBackup>;

@@ -7,9 +7,11 @@
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
 #include "remote/backup/coverage.h"
+#include "remote/backup/findings.h"
 #include "remote/backup/heads.h"
 #include "remote/backup/later_backups.h"
 #include "remote/backup/log_copy.h"
+#include "remote/backup/log_ends.h"
 #include "remote/backup/log_tail.h"
 #include "remote/backup/offset_barrier.h"
 #include "remote/backup/part_lists.h"
@@ -174,6 +176,71 @@ PartitionBackupPtr plain_backup(int64_t start, int64_t end, int32_t epoch, int64
                         .log_start = Offset{start},
                         .end = Offset{start},
                         .tail = LogTail{.end = Offset{end}, .last_epoch = LeaderEpoch{epoch}}});
+}
+
+TEST(LogEnds, GiveNoTimeAtWhichTheLogWasLongerAndStayClose) {
+    LogEnds ends;
+    for (int64_t second = 1; second <= 1000; ++second)
+        ends.note(Offset{10 * second}, WallTime{1000 * second});
+    EXPECT_EQ(ends.complete_at(Offset{9}), std::nullopt);
+    for (int64_t end = 10; end <= 10'000; ++end) {
+        const int64_t time = ends.complete_at(Offset{end}).value_or(kNoTimestamp).value();
+        ASSERT_LE(time, 100 * end);
+        ASSERT_GE(time, std::max<int64_t>((100 * end) - 150'000, 1000));
+    }
+    ends.note(Offset{10'000}, WallTime{2'000'000});
+    EXPECT_EQ(ends.complete_at(Offset{10'000}), WallTime{2'000'000});
+}
+
+TEST(LogCopy, KeepsItsBacklogUntilAnOlderLeaderWritesIt) {
+    PartitionBackup copy{.kind = PartitionBackup::Kind::batches, .written = WallTime{500}};
+    set_complete_at(copy, WallTime{100});
+    RestorePoint point;
+    point.partitions[{}] = std::make_shared<const PartitionBackup>(copy);
+    const Result<RestorePoint> stored = decode_point(encode_point(point));
+    ASSERT_TRUE(stored.has_value());
+    EXPECT_EQ(complete_at(*stored->find({})), WallTime{100});
+    EXPECT_TRUE(has_backlog(*stored->find({})));
+    copy.written = WallTime{600};
+    EXPECT_FALSE(has_backlog(copy));
+    set_complete_at(copy, WallTime{700});
+    EXPECT_EQ(copy.written, WallTime{700});
+    EXPECT_TRUE(copy.aborted.empty());
+}
+
+TEST(BackupFindings, AMissedConfirmationIsAWarningBeforeTheBackupIsBehind) {
+    const Settings settings;
+    const WallTime confirmed{1000 * confirmation_interval_ms(settings)};
+    const auto judge = [&](int64_t seconds) {
+        const WallTime point{confirmed.value() + (1000 * seconds)};
+        std::vector<BackupFinding> findings;
+        // The leader has last reported a little before the confirmation that it misses.
+        judge_partition({.topic = "orders",
+                         .source = PartitionEvidence::Source::tail,
+                         .as_of = WallTime{confirmed.value() - 5000},
+                         .expected = point,
+                         .confirmation_due = last_due_confirmation(settings, point)},
+                        max_normal_lag_ms(settings), findings);
+        const std::vector<FindingText> lines = describe_findings(findings, 1);
+        return lines.empty() || !lines.front().is_warning ? "" : lines.front().text;
+    };
+    EXPECT_EQ(judge(114), "");
+    EXPECT_TRUE(judge(115).contains("was not confirmed by their leaders")) << judge(115);
+    EXPECT_TRUE(judge(115).contains("orders (2 min, since")) << judge(115);
+    EXPECT_TRUE(judge(311).contains("is behind")) << judge(311);
+}
+
+TEST(BackupFindings, EverySilentTopicAndEveryPossibleResetIsNamed) {
+    std::vector<BackupFinding> findings;
+    for (int i = 0; i < 50; ++i) {
+        findings.push_back({.kind = BackupFinding::Kind::lagging, .subject = std::to_string(i)});
+        judge_group(std::to_string(i), {.may_be_reset = true, .withheld_since = WallTime{1}},
+                    WallTime{2}, findings);
+    }
+    const std::vector<FindingText> lines = describe_findings(findings, SIZE_MAX);
+    EXPECT_EQ(lines.size(), 6);
+    for (const FindingText& line : lines)
+        EXPECT_FALSE(line.is_warning || line.text.ends_with("...")) << line.text;
 }
 
 TEST(LaterBackups, KeepsOnlyWhatCoversTheRecordsThatRetentionHasDeleted) {
