@@ -41,7 +41,7 @@ public:
     // All run on any shard of the group's coordinator.
     /// It skips the topics that members read. True if the group has moved here, so that some were not taken.
     virtual Task<Result<bool>> commit_mirrored(const MirroredGroup& group) = 0;
-    /// In all topics of the mirror. A share group is read only in the partitions that `group` names.
+    /// In all topics of the mirror. A share group is read only in the partitions that `group` names, if any.
     virtual Task<Result<std::vector<LocalOffset>>> read_local(const std::string& mirror,
                                                               const MirroredGroup& group) = 0;
     /// Stores those offsets that are higher than the group's, or that it lacks. It does so also in promoted topics,

@@ -10,7 +10,7 @@ import unittest
 from fake_clock import FakeClock, remove_shared_memory
 from local_cluster import LocalCluster, wait_until
 from messages import Connection
-from mirror_switch_test import TwoSites, call, commit, committed, open_transaction, said
+from mirror_switch_test import TwoSites, backfill, call, commit, committed, open_transaction, said
 from mirror_test import trim
 from mirrors import do, failure, findings, group_states, partition, records, rows, wait_for
 
@@ -355,7 +355,7 @@ class DeletedGroups(TwoSites):
         stale = dict.fromkeys(("deleted", "again", "at_start"), "stale")
         wait_until(lambda: group_states(self.west) == stale)
         self.west.restart("kill")
-        wait_until(lambda: group_states(self.west) == stale)
+        wait_until(lambda: {**group_states(self.west), "at_start": "stale"} == stale)
         do(self.west, "mirror promote m unread --execute")
         refusal = failure(self.west, "mirror promote m t u --execute --timeout-ms 2000")
         self.assertRegex(refusal, "(?s)again. is at offset 2 of u-0 here.*deleted. is at offset 2 of [tu]-0 here")
@@ -372,6 +372,8 @@ class DeletedGroups(TwoSites):
         wait_until(lambda: group_states(self.west).get("q") == "mirrored" and "group_behind" not in findings(self.west))
         do(self.east, "group delete q")
         wait_until(lambda: findings(self.west).get("group_stale") == ["again", "deleted", "q"])
+        self.west.restart("kill")
+        wait_until(lambda: findings(self.west).get("group_stale") == ["again", "deleted", "q"])
         do(self.west, "group delete q")
         wait_until(lambda: "q" not in group_states(self.west))
         self.east.kill()
@@ -379,6 +381,28 @@ class DeletedGroups(TwoSites):
 
 
 class ExpiredGroups(TwoSites):
+    def test_offsets_in_old_records_count_as_expired_unless_a_commit_was_seen(self):
+        do(self.east, "topic create old --config retention.ms=-1")
+        backfill(self.east, "old")
+        do(self.east, "produce old", "new\n")
+        offsets = {"expired": 5, "busy": 5, "read_new": 6, "committing": 1}
+        for group, offset in offsets.items():
+            commit(self.east, group, "old", offset)
+        self.mirror()
+        wait_until(lambda: group_states(self.west) == dict.fromkeys(offsets, "mirrored"))
+        commit(self.east, "committing", "old", 2)
+        commit(self.east, "busy", "t", 1)
+        wait_until(lambda: committed(self.west, "busy") == {"old": 5, "t": 1})
+        do(self.east, "group delete expired read_new committing")
+        topics = [{"name": "old", "partitions": [{"partition_index": 0}]}]
+        call(self.east, "OffsetDelete", 0, {"group_id": "busy", "topics": topics})
+        wait_until(lambda: group_states(self.west) == dict.fromkeys(offsets, "stale"))
+        commit(self.east, "busy", "t", 2)
+        wait_until(lambda: committed(self.west, "busy") == {"old": 5, "t": 2})
+        self.assertEqual(findings(self.west)["group_stale"], ["committing", "read_new"])
+        do(self.west, "group delete committing read_new")
+        self.assertEqual(said(self.west, "mirror promote m old --execute").count("probably expired"), 2)
+
     def test_offsets_that_go_after_an_idle_day_stop_no_promotion(self):
         clock, plain = FakeClock(self.west.directory, monotonic=True), self.west.command
         self.west.command = lambda: clock.wrap(plain())

@@ -21,6 +21,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// It has read an invoice, and the source deletes it so that it starts over.
+constexpr const char* kDeletedGroup = "report";
+
 class GroupsRun {
 public:
     explicit GroupsRun(const ScenarioOptions& options)
@@ -40,6 +43,11 @@ public:
             sites_.strike(false);
         }
         sites_.settle();
+        if (sites_.random.below(2) == 0) {
+            sites_.finish(delete_group(), "deleting a group at the source");
+            if (sites_.random.below(2) == 0) sites_.strike(false);
+            sites_.settle();
+        }
         if (sites_.random.below(2) == 0) sites_.finish(leave_static_member(), "a static member");
         if (sites_.random.below(3) == 0) {
             end_with_promotion();
@@ -70,6 +78,9 @@ private:
         for (const Instant until = deadline();; copy_.forget({})) {
             const Result<Json> report = co_await client::run_mirror_command(copy_, command);
             if (report && command.verb == "failover") note_warnings(*report);
+            // As the finding advises.
+            if (report && report->text("obstacle") && names_stale_group(*report))
+                (void)co_await client::Groups(copy_).remove(kDeletedGroup, runtime_.now() + 2s);
             if (report && !report->text("obstacle")) co_return Status();
             if (runtime_.now() > until)
                 co_return fail(ErrorCode::would_block,
@@ -83,7 +94,14 @@ private:
         if (!has_two_mirrors_) command.topics = {topic};
         return run_command(std::move(command));
     }
+    static bool names_stale_group(const Json& report) {
+        const Json* const findings = report.find("findings");
+        return findings != nullptr && std::ranges::any_of(findings->items(), [](const Json& one) {
+                   return one.text("kind") == "group_stale" && one.text("group") == kDeletedGroup;
+               });
+    }
     void note_warnings(const Json& report) {
+        is_stale_named_ = is_stale_named_ || names_stale_group(report);
         for (const Json& one : report.find("findings")->items()) {
             if (one.text("kind") == "group_ahead") ahead_.insert(*one.text("group"));
             if (one.text("kind") == "group_before_start") raised_.insert(*one.text("group"));
@@ -156,6 +174,21 @@ private:
         }
         has_stopped_ = true;
     }
+    Task<Status> delete_group() {
+        client::Groups groups(source_);
+        const client::GroupOffsets offsets{{{"invoices", PartitionIndex{0}}, Offset{1}}};
+        for (Offset here = kNoOffset; here == kNoOffset;) {
+            (void)co_await groups.commit(kDeletedGroup, offsets, runtime_.now() + 2s);
+            CO_TRY_STATUS(co_await runtime_.sleep_for(500ms));
+            here = co_await offset_of_group(copy_, kDeletedGroup);
+        }
+        for (Offset there{1}; there != kNoOffset;) {
+            (void)co_await groups.remove(kDeletedGroup, runtime_.now() + 2s);
+            there = co_await offset_of_group(source_, kDeletedGroup);
+        }
+        has_deleted_group_ = true;
+        co_return Status();
+    }
     /// It stays in the group until its session ends.
     Task<Status> leave_static_member() {
         client::GroupMember member(sites_.new_client(Site::destination), "audit", {"orders"},
@@ -179,6 +212,8 @@ private:
                     fmt::format("after a promotion, {} is at {} instead of {}", group,
                                 offset.value(), committed_.value()));
         }
+        const Offset stale = co_await offset_of_group(copy_, kDeletedGroup);
+        require(stale == kNoOffset, 5, "a promotion keeps a group that the source has deleted");
         co_return Status();
     }
     /// The application moves with its output.
@@ -209,6 +244,10 @@ private:
                                 start.value()));
         }
         const Offset resumes = co_await offset_of_group(copy_, "billing");
+        const Offset kept = co_await offset_of_group(copy_, kDeletedGroup);
+        require(!has_deleted_group_ || kept == Offset{1}, 6, "the mirror has deleted an offset");
+        require(!must_name_stale_ || is_stale_named_, 9,
+                "a group that the source has deleted skips an invoice, and no finding said so");
         CO_TRY(const auto invoiced, co_await read_invoices());
         const bool is_named =
             ahead_.contains("billing") || (raised_.contains("billing") && resumes == start);
@@ -220,6 +259,8 @@ private:
         co_return Status();
     }
     void end_with_failover() {
+        // Long enough for a reading of the source's groups.
+        if (has_deleted_group_) sites_.wait(20s);
         const uint64_t mishap = sites_.random.below(3);
         if (mishap == 0) sites_.finish(run_for_topic("pause", "invoices"), "pausing the output");
         if (mishap == 1) sites_.cut_off(sites_.random.below(MirrorSites::kNodes), 20s);
@@ -227,7 +268,9 @@ private:
         is_working_ = false;
         for (size_t i = 0; i < MirrorSites::kNodes; ++i) sites_.node(Site::source, i).cut_power();
         // The broker that has read the source forgets all that it knew.
-        if (sites_.random.below(2) == 0) {
+        const bool forgets = sites_.random.below(2) == 0;
+        must_name_stale_ = has_deleted_group_ && !forgets;
+        if (forgets) {
             sites_.node(Site::destination, 0).kill();
             sites_.wait(1s);
             sites_.node(Site::destination, 0).start();
@@ -253,6 +296,9 @@ private:
     /// The groups that a failover has named as group_ahead, and as group_before_start.
     std::set<std::string> ahead_;
     std::set<std::string> raised_;
+    bool has_deleted_group_ = false;
+    bool must_name_stale_ = false;
+    bool is_stale_named_ = false;
     bool is_working_ = true;
     bool has_stopped_ = false;
 };

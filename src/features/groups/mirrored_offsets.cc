@@ -98,10 +98,21 @@ Result<PartitionKey> offsets_partition(const metadata::MetadataImage& image,
                                        group, static_cast<int32_t>(topic->partitions.size()))};
 }
 
-Task<Result<std::vector<LocalOffset>>> share_start_offsets(ShareStateDriver& driver,
-                                                           const MirroredGroup& group) {
+std::vector<PartitionKey> partitions_in_mirror(const metadata::MetadataImage& image,
+                                               const std::string& mirror,
+                                               const coordinator::Assignment& partitions) {
     std::vector<PartitionKey> keys;
-    keys.reserve(group.offsets.size());
+    for (const auto& [id, indexes] : partitions) {
+        const metadata::TopicPtr topic = image.topic(id);
+        if (!topic || metadata::MirroredTopic(image, topic->name).mirror != mirror) continue;
+        for (const int32_t index : indexes) keys.push_back({id, PartitionIndex{index}});
+    }
+    return keys;
+}
+
+Task<Result<std::vector<LocalOffset>>> share_start_offsets(ShareStateDriver& driver,
+                                                           const MirroredGroup& group,
+                                                           std::vector<PartitionKey> keys) {
     for (const MirroredOffset& one : group.offsets) keys.push_back(one.partition);
     const auto states = co_await driver.read_progress(group.id, std::move(keys));
     std::vector<LocalOffset> found;
@@ -177,7 +188,19 @@ Task<Result<std::vector<LocalOffset>>> GroupCoordinators::read_local(const std::
         auto work = [&](GroupCoordinators& there) { return there.read_local(mirror, group); };
         co_return co_await on(owner, work);
     }
-    if (group.is_share) co_return co_await share_start_offsets(share_state(), group);
+    if (group.is_share) {
+        coordinator::Assignment all;
+        auto decide = [id = group.id](coordinator::Groups& groups, coordinator::Ticket ticket,
+                                      coordinator::Turn step) {
+            groups.share_partitions(ticket, id, step);
+        };
+        if (group.offsets.empty()) {
+            CO_TRY(all, co_await ask<coordinator::Assignment>(
+                            key, coordinator::Ticket{router().next_ticket()}, std::move(decide)));
+        }
+        co_return co_await share_start_offsets(share_state(), group,
+                                               partitions_in_mirror(*image, mirror, all));
+    }
     const coordinator::Groups* const groups = co_await readable(key);
     if (groups == nullptr)
         co_return fail(ErrorCode::not_coordinator, "its coordinator has not loaded it yet");

@@ -50,8 +50,6 @@ void set_source_positions(GroupStatus& group,
                           std::shared_ptr<const GroupPositions> positions,
                           Instant now,
                           Instant last_read_at) {
-    // A source does not tell an expiry from a deletion. No version of Kafka expires offsets sooner by default.
-    constexpr Duration kMinOffsetsRetention = std::chrono::hours(24);
     // A partition that is new to the list may only have been added to the mirror.
     const auto has_moved = [&positions](const auto& before) {
         const Offset offset = position_in(*positions, before.first);
@@ -60,15 +58,9 @@ void set_source_positions(GroupStatus& group,
     if (std::ranges::any_of(*group.at_source, has_moved)) group.changed_at = now;
     if (*positions != *group.at_source) group.changed_after = last_read_at;
     if (!group.idle_since) group.needs_comparison = true;
-    if (!group.idle_since || !std::ranges::includes(*group.at_source, *positions)) {
+    if (!group.idle_since || !std::ranges::includes(*group.at_source, *positions))
         group.idle_since = now;
-        group.has_expired = false;
-    }
-    if (has_other_partition(*group.at_source, *positions)) {
-        group.needs_comparison = true;
-        if (group.stale->empty())
-            group.has_expired = now - group.idle_since.value_or(now) >= kMinOffsetsRetention;
-    }
+    if (has_other_partition(*group.at_source, *positions)) group.needs_comparison = true;
     group.at_source = *positions == *group.stored ? group.stored : std::move(positions);
 }
 
@@ -86,7 +78,9 @@ std::set<std::string> GroupSync::known() const {
     return names;
 }
 
-Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading) {
+Task<> GroupSync::learn(const SourceGroups& source,
+                        const SourceMetadata& cluster,
+                        const OffsetReading& reading) {
     const Instant last_read_at = state_.groups_read_at.value_or(kLongAgo);
     if (source.status) {
         state_.groups_read_at = reading.began;
@@ -97,13 +91,16 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
     }
     for (auto& [id, group] : state_.groups)
         group.is_unread = !source.status && !source.groups.contains(id);
+    const auto set_positions = [&](const std::string& id, auto positions) {
+        expiry_.note(id, *positions, last_read_at == kLongAgo);
+        set_source_positions(state_.groups[id], std::move(positions), reading.at, last_read_at);
+    };
     TimeSlice slice(destination_.runtime());
     std::set<std::string_view> with_offsets;
     for (const broker::MirroredGroup& group : reading.groups) {
         if (slice.is_over()) co_await slice.yield();
-        GroupStatus& status = state_.groups[group.id];
-        status.is_share = group.is_share;
-        set_source_positions(status, positions_of(group), reading.at, last_read_at);
+        state_.groups[group.id].is_share = group.is_share;
+        set_positions(group.id, positions_of(group));
         with_offsets.insert(group.id);
     }
     for (auto& [id, group] : state_.groups) {
@@ -116,12 +113,13 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
         std::erase_if(*kept, [&](const auto& one) {
             return theirs == source.groups.end() || is_copied(destination_.image(), one.first);
         });
-        set_source_positions(group, std::move(kept), reading.at, last_read_at);
+        set_positions(id, std::move(kept));
     }
     for (const auto& [id, group] : source.groups) {
         if (!group.unstable_topics.empty() || state_.groups.contains(id))
             state_.groups[id].unstable_topics = group.unstable_topics;
     }
+    co_await expiry_.judge(cluster);
     if (source.status) co_await find_stale();
     std::erase_if(state_.groups, [](const auto& one) {
         const GroupStatus& group = one.second;
@@ -132,7 +130,6 @@ Task<> GroupSync::learn(const SourceGroups& source, const OffsetReading& reading
 }
 
 Task<> GroupSync::find_stale() {
-    constexpr Duration kTimeout = std::chrono::seconds(2);
     std::vector<broker::MirroredGroup> wanted;
     for (const auto& [id, group] : state_.groups) {
         if (!group.needs_comparison && group.stale->empty()) continue;
@@ -140,10 +137,31 @@ Task<> GroupSync::find_stale() {
         if (!group.is_share) continue;
         std::map<PartitionKey, Offset> known(group.stored->begin(), group.stored->end());
         known.insert(group.stale->begin(), group.stale->end());
+        known.insert(group.at_source->begin(), group.at_source->end());
         for (const auto& [key, offset] : known) one.offsets.push_back({key, offset});
     }
+    std::vector<broker::MirroredGroup> unknown = co_await compare(std::move(wanted));
+    if (unknown.empty()) co_return;
+    // The source no longer tells their type, so they may be share groups, unless those have moved here.
+    const auto stored = stored_names();
+    std::erase_if(unknown, [&](const broker::MirroredGroup& one) {
+        const auto name = stored.find(one.id);
+        const bool is_candidate =
+            name != stored.end() &&
+            GroupMark::parse(name->second.mark).state != GroupStatus::State::moved;
+        state_.groups[one.id].needs_comparison = is_candidate;
+        state_.groups[one.id].is_share = is_candidate;
+        return !is_candidate;
+    });
+    (void)co_await compare(std::move(unknown));
+}
+
+Task<std::vector<broker::MirroredGroup>> GroupSync::compare(
+    std::vector<broker::MirroredGroup> groups) {
+    constexpr Duration kTimeout = std::chrono::seconds(2);
     const auto results =
-        co_await destination_.read_offsets(mirror_.name, std::move(wanted), kTimeout);
+        co_await destination_.read_offsets(mirror_.name, std::move(groups), kTimeout);
+    std::vector<broker::MirroredGroup> unknown;
     TimeSlice slice(destination_.runtime());
     for (const auto& [id, result] : results) {
         if (slice.is_over()) co_await slice.yield();
@@ -151,7 +169,11 @@ Task<> GroupSync::find_stale() {
         GroupStatus& group = state_.groups[id];
         group.needs_comparison = false;
         group.stale = std::make_shared<const GroupPositions>(stale_among(result.offsets, group));
+        if (!group.is_share && result.offsets.empty() && group.at_source->empty() &&
+            group.stored->empty() && group.unstable_topics.empty())
+            unknown.emplace_back(id, /*is_share=*/true);
     }
+    co_return unknown;
 }
 
 GroupPositions GroupSync::stale_among(const std::vector<broker::LocalOffset>& local,

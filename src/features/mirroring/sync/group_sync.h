@@ -14,6 +14,7 @@
 #include "features/mirroring/destination.h"
 #include "features/mirroring/findings/sync_state.h"
 #include "features/mirroring/source.h"
+#include "features/mirroring/sync/offset_expiry.h"
 #include "features/mirroring/sync/plan.h"
 
 namespace ottla::mirroring {
@@ -22,11 +23,17 @@ class GroupSync {
 public:
     /// It keeps `state.groups` up to date.
     GroupSync(Destination& destination, Source& source, const Definition& mirror, SyncState& state)
-        : destination_(destination), source_(source), mirror_(mirror), state_(state) {}
+        : destination_(destination),
+          source_(source),
+          mirror_(mirror),
+          state_(state),
+          expiry_(destination, source, state) {}
 
     /// The groups that were seen before, and those that groups.include names.
     [[nodiscard]] std::set<std::string> known() const;
-    Task<> learn(const SourceGroups& source, const OffsetReading& reading);
+    Task<> learn(const SourceGroups& source,
+                 const SourceMetadata& cluster,
+                 const OffsetReading& reading);
     /// Stores the offsets as far as the copies have their records. Unless `is_ahead`, every copy has reached the
     /// source's end of that reading.
     Task<Status> commit(OffsetReading reading, const Survey& survey, bool is_ahead);
@@ -45,6 +52,8 @@ private:
     void log_ahead() const;
     /// Learns GroupStatus::stale from the coordinators here, after a reading of all groups.
     Task<> find_stale();
+    /// Returns those of which neither side has shown an offset or a type, as after a takeover.
+    Task<std::vector<broker::MirroredGroup>> compare(std::vector<broker::MirroredGroup> groups);
     [[nodiscard]] GroupPositions stale_among(const std::vector<broker::LocalOffset>& local,
                                              const GroupStatus& group) const;
     /// Learns which offsets those groups have kept here.
@@ -58,6 +67,7 @@ private:
     Source& source_;
     const Definition& mirror_;
     SyncState& state_;
+    OffsetExpiry expiry_;
     /// By share group, its own settings at the source, as they were last read.
     std::map<std::string, ConfigValues> settings_;
     std::map<std::string, Difference> differences_;

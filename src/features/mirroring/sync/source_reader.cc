@@ -48,7 +48,7 @@ Task<Result<SourceSnapshot>> SourceReader::read(Groups which, const Survey& surv
     reading.groups = co_await run_on_worker(context_.destination.runtime(), translate,
                                             groups.groups.size() > 100);
     context_.set_problem(kReadingOffsets, groups.status, Blocks::any_promotion);
-    co_await groups_.learn(groups, reading);
+    co_await groups_.learn(groups, snapshot.cluster, reading);
     co_return snapshot;
 }
 
