@@ -137,7 +137,8 @@ Task<Status> LogFinder::read_checkpoints(std::vector<FoundLog*> unknown) {
     CO_TRY(const auto starts, co_await state_.read_checkpoint(kLogStartFile));
     CO_TRY(const auto watermarks, co_await state_.read_checkpoint(kHighWatermarkFile));
     CO_TRY(const auto cleaned, co_await state_.read_checkpoint(kCleanerOffsetFile));
-    const bool is_unvouched = state_.is_unvouched();
+    // If nobody else has been here, a catalogue had these logs.
+    const bool is_unvouched = state_.is_unvouched() || state_.was_ours();
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
         if (!state_.is_guarded() || !known_.is_damaged())

@@ -14,6 +14,7 @@
 #include "storage/log/producer_recovery.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
+#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {
@@ -29,6 +30,7 @@ bool looks_like_head(const BatchView& head, Offset start) {
 }
 
 constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
+constexpr uint64_t kMaxChecksumBytes = 16ULL * 1024 * 1024;
 
 /// `in_doubt`: the checkpoint file may be older than a truncation here, and describe what was cut. It says
 /// nothing of what lies below `log_start`. Below `verified_end` the epochs come from a catalogue,
@@ -124,10 +126,25 @@ private:
         if (content == ListedSegment::Content::placeholder)
             log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
         if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(index, loaded.error()));
-        log_.state.release_indexes(*segment);
         if (plan_.has_unchecked_epochs) log_.epochs.loading().doubt_below(limit_of(index));
-        if (index + 1 == log_.segments.size()) co_return co_await find_end();
+        if (index + 1 == log_.segments.size()) CO_TRY_STATUS(co_await find_end());
+        const bool may_lack = co_await may_lack_aborts(*segment);
+        if (may_lack) segment->indexes().set_lacks_transactions(true);
+        log_.state.release_indexes(*segment);
         co_return Status();
+    }
+
+    /// A segment without aborts has no transaction index, so only a catalogue or its checksums show that one was removed.
+    Task<bool> may_lack_aborts(Segment& segment) {
+        if (segment.has_aborts()) co_return false;
+        if (found_.snapshot_lost) co_return true;
+        // Checksums of any generation will do: if they are outdated, that only costs a scan.
+        const auto bytes = co_await read_file(log_.directory.files(),
+                                              sums_path(log_.state, segment), kMaxChecksumBytes);
+        if (!bytes) co_return false;
+        const Result<SegmentSums> checksums = parse_sums(bytes->span());
+        co_return checksums && checksums->log_bytes == segment.size() &&
+            checksums->transactions.size > 0;
     }
 
     Task<Status> recover(size_t index) {

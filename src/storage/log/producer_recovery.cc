@@ -215,7 +215,11 @@ Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset uninde
     for (const auto& segment : log.segments()) {
         if (!segment->indexes().lacks_transactions()) continue;
         segment->indexes().set_lacks_transactions(false);
-        if (segment != log.segments().back()) closed.push_back(segment);
+        if (segment->indexes().is_finished()) {
+            log.release_indexes(*segment);  // The scan has found nothing that its files lack.
+        } else if (segment != log.segments().back()) {
+            closed.push_back(segment);
+        }
     }
     co_return co_await files.folder().finish_recovered(std::move(closed));
 }
