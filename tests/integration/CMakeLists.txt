@@ -7,7 +7,7 @@ if(NOT OTTLA_HARDENING OR NOT OTTLA_USER_FLAGS MATCHES " -O[^0]" OR OTTLA_SANITI
 endif()
 # Plain `./dev test` leaves these out.
 set(long_tests agreement backpressure console_history continuous_backup departure disk_procedures erase extreme_requests large_decisions large_records
-    long_absence mirror_groups mirror_switch partitions redrive refused_calls resources restore_findings restore_guards restore_input restore_rights
+    long_absence mirror_groups mirror_switch partitions read_cost redrive refused_calls resources restore_findings restore_guards restore_input restore_rights
     runbooks slow_disk slow_links stay_up weak_evidence)
 foreach(name ${names})
     set(length short)

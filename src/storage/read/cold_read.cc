@@ -177,6 +177,15 @@ Task<Status> ColdRead::find_place() {
     generation_ = log_.view.generation();
     index_ = log_.view.index_of(wanted_.from);
     segment_ = log_.view.segment(index_);
+    start_.reset();
+    entry_.reset();
+    doubted_ = false;
+    // A sequential reader loads no index. Those of the partitions that it reads in turn may not fit the cache together.
+    if (segment_->source()->indexes().checksums_were_sought() && continue_earlier_read()) {
+        pin_ = IndexPin(segment_->source());
+        placed_ = true;
+        co_return Status();
+    }
     auto indexes = co_await log_.indexes.ensure(segment_->source());
     if (generation_ != log_.view.generation()) co_return Status();
     if (!indexes) co_return std::unexpected(indexes.error());
@@ -186,10 +195,7 @@ Task<Status> ColdRead::find_place() {
     const OffsetIndex::Entry found = pin_.offsets().lookup(wanted_.from);
     position_ = found.position;
     floor_ = segment_->base();
-    start_.reset();
-    entry_.reset();
     if (found.position > 0) entry_ = found;
-    doubted_ = false;
     step_back_to_chunk();
     continue_earlier_read();
     placed_ = true;
@@ -198,21 +204,22 @@ Task<Status> ColdRead::find_place() {
 
 // An index entry names the last offset of its batch, so it leads to the batch before the wanted one.
 // With large batches, that would double what a sequential reader takes from the disk.
-void ColdRead::continue_earlier_read() {
+bool ColdRead::continue_earlier_read() {
     // Checksum chunks and uncertain epochs are verified with the batches in front.
     const LeaderEpochs* const epochs = log_.view.certain_epochs();
     if (segment_->checksums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from))
-        return;
+        return false;
     const std::optional<RecentRead> earlier = log_.recent_reads.ending_at(
         log_.view.instance(), wanted_.from, log_.directory.runtime().now());
     if (!earlier || earlier->generation != generation_ ||
         earlier->segment_base != segment_->base()) {
-        return;
+        return false;
     }
     position_ = earlier->next_position;
     piece_bytes_ = std::clamp(wanted_.max_bytes, kLeastRead, kMostRead);  // Nothing is skipped.
     floor_ = wanted_.from;
     entry_.reset();
+    return true;
 }
 
 void ColdRead::step_back_to_chunk() {

@@ -36,8 +36,8 @@ private:
     Task<Status> find_place();
     /// To where the sums of the segment, if it needs any, can be compared.
     void step_back_to_chunk();
-    /// To the end of a recent read, if the wanted batch follows it.
-    void continue_earlier_read();
+    /// To the end of a recent read, if the wanted batch follows it. False if it does not.
+    bool continue_earlier_read();
     Task<Status> next_segment();
     [[nodiscard]] PieceVerdict check(std::span<const std::byte> bytes, uint64_t room) const;
     [[nodiscard]] PieceRules rules(uint64_t room) const;

@@ -90,6 +90,25 @@ Task<Result<LogSlice>> LogReader::read_any(Offset from, Offset end) {
     return read_cold({from, std::min(end, log_.view.end()), kScanBytes, true}, /*is_fetch=*/false);
 }
 
+std::optional<AbortBounds> LogReader::known_bounds(const SourcePtr& segment) const {
+    const auto known = abort_bounds_.find(segment->base());
+    if (known == abort_bounds_.end() || known->second.segment.lock() != segment ||
+        known->second.version != segment->indexes().version())
+        return std::nullopt;
+    return known->second.bounds;
+}
+
+void LogReader::remember_bounds(const SourcePtr& segment) {
+    const LogView& view = log_.view;
+    const bool is_closed = view.index_of(segment->base()) + 1 < view.segment_count();
+    if (!is_closed || !view.holds(*segment) || known_bounds(segment)) return;
+    // Most of them are of deleted segments then.
+    if (abort_bounds_.size() >= 2 * view.with_aborts()->size()) abort_bounds_.clear();
+    const SegmentIndexes& indexes = segment->indexes();
+    abort_bounds_[segment->base()] = {segment, indexes.version(),
+                                      AbortBounds::of(indexes.transactions())};
+}
+
 Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from,
                                                                               Offset to) {
     CO_TRY_STATUS(log_.view.usable());
@@ -99,30 +118,36 @@ Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Of
     const Offset base = log_.view.segment(log_.view.index_of(from)).base();
     const auto first = std::ranges::lower_bound(*segments, base, {}, &SegmentSource::base);
     for (const auto& segment : std::span(first, segments->end())) {
+        if (const auto bounds = known_bounds(segment); bounds && bounds->first >= to) {
+            if (bounds->stable >= to) break;
+            continue;
+        }
         const auto indexes = co_await log_.indexes.ensure(segment);
         // A truncation takes the markers with the segment. One that retention has deleted is an
         // error, because the caller already has its records.
         if (!indexes && !log_.view.holds(*segment) && segment->base() >= log_.view.end()) break;
         if (!indexes) co_return std::unexpected(indexes.error());
+        remember_bounds(segment);
         if (!indexes->transactions().collect(from, to, found)) break;
     }
     std::ranges::sort(found, {}, [](const auto& one) { return std::pair(one.first, one.last); });
     co_return found;
 }
 
-/// No record before the result has a timestamp of `at` or later.
-Task<Result<Offset>> LogReader::search_start(WallTime at) {
+/// No record between `from` and the result has a timestamp of `at` or later.
+Task<Result<Offset>> LogReader::search_start(WallTime at, Offset from) {
     const LogView& view = log_.view;
-    for (size_t i = 0; i < view.segment_count(); ++i) {
+    for (size_t i = view.index_of(from); i < view.segment_count(); ++i) {
         const SealedSegment segment = view.segment(i);
         if (segment.max_timestamp() < at) continue;
         const auto indexes = co_await log_.indexes.ensure(segment.source());
         if (!indexes && view.holds(segment)) co_return std::unexpected(indexes.error());
-        if (!indexes) co_return view.start();  // Retention has deleted it.
+        from = std::max(from, view.start());
+        if (!indexes) co_return from;  // Retention has deleted it.
         const Offset not_before = indexes->times().lookup(at).offset;
-        co_return std::max(view.start(), indexes->offsets().lookup(not_before).offset);
+        co_return std::max(from, indexes->offsets().lookup(not_before).offset);
     }
-    co_return view.start();
+    co_return view.end();
 }
 
 Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& visitor) {
@@ -149,7 +174,7 @@ Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& vis
 Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(WallTime at) {
     CO_TRY_STATUS(log_.view.usable());
     const Gate::Pass pass = log_.users.enter();
-    CO_TRY(Offset from, co_await search_start(at));
+    CO_TRY(Offset from, co_await search_start(at, log_.view.start()));
     while (from < log_.view.end()) {
         CO_TRY(const LogSlice slice, co_await read_any(from));
         for (const Buffer& piece : slice.bytes.pieces()) {
@@ -163,6 +188,10 @@ Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(W
         }
         if (slice.bytes.empty()) break;
         from = slice.next;
+        // The record that gave the first segment its max timestamp may be deleted.
+        if (log_.view.segment(log_.view.index_of(from)).max_timestamp() < at) {
+            CO_TRY(from, co_await search_start(at, from));
+        }
     }
     co_return std::nullopt;
 }

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -11,6 +13,7 @@
 
 #include "storage/read/read_cache.h"
 #include "storage/read/read_context.h"
+#include "storage/segment/abort_bounds.h"
 #include "storage/segment/segment_scan.h"
 
 namespace ottla::storage {
@@ -70,12 +73,24 @@ public:
     [[nodiscard]] const ReadContext& context() const { return log_; }
 
 private:
+    /// They hold for that segment while its indexes have that version.
+    struct KnownBounds {
+        std::weak_ptr<const SegmentSource> segment;
+        uint64_t version = 0;
+        AbortBounds bounds;
+    };
+
+    [[nodiscard]] std::optional<AbortBounds> known_bounds(const SourcePtr& segment) const;
+    /// Its indexes are loaded.
+    void remember_bounds(const SourcePtr& segment);
     Task<Result<LogSlice>> read_any(Offset from, Offset end = Offset{INT64_MAX});
-    Task<Result<Offset>> search_start(WallTime at);
+    Task<Result<Offset>> search_start(WallTime at, Offset from);
 
     LogDamage damage_;
     const ReadContext log_;
     ReadCache& read_cache_;
+    /// By base offset. At most twice as many as the log has segments with aborts.
+    std::map<Offset, KnownBounds> abort_bounds_;
 };
 
 }  // namespace ottla::storage

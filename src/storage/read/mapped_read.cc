@@ -131,6 +131,8 @@ Task<std::optional<LogSlice>> read_mapped(const ReadContext& log, Wanted wanted)
     if (file == nullptr) co_return std::nullopt;
     const uint64_t generation = log.view.generation();
     const SourcePtr segment = log.view.segment(log.view.index_of(wanted.from)).source();
+    // Loading them would cost more than the copy, and a sequential ColdRead needs none.
+    if (!segment->indexes().is_loaded()) co_return std::nullopt;
     const Result<IndexPin> indexes = co_await log.indexes.ensure(segment);
     const auto opened = co_await file->open(false);
     if (!indexes || !opened || generation != log.view.generation() ||

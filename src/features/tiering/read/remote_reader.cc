@@ -218,7 +218,9 @@ Task<Result<std::vector<storage::AbortedTransaction>>> RemoteReader::aborted_tra
     PartitionKey key, Offset from, Offset to) {
     std::vector<storage::AbortedTransaction> found;
     RemoteLog::Key visited{from + 1, {}};
+    TimeSlice slice(context_.runtime);
     for (bool goes_on = true; goes_on;) {
+        if (slice.is_over()) co_await slice.yield();
         CO_TRY_STATUS(co_await context_.metadata.ensure_loaded(key));
         CO_TRY(replication::Partition* const partition, context_.partition(key));
         // Segments are deleted from the front, so no later one is missing while this one is there.
@@ -237,10 +239,13 @@ Task<Result<std::vector<storage::AbortedTransaction>>> RemoteReader::aborted_tra
         const Offset shared_end = lineage_of(partition->log()).shared_end(*segment);
         if (shared_end <= std::max(segment->start, from)) continue;
         const bool is_whole = shared_end == segment->end;
-        CO_TRY(const storage::IndexPin indexes,
-               co_await indexes_of(source_of(*partition, *segment)));
+        const RemoteSourcePtr source = source_of(*partition, *segment);
         std::vector<storage::AbortedTransaction> own;
-        goes_on = indexes.transactions().collect(from, to, own) || !is_whole;
+        if (source->abort_bounds().first < to) {
+            CO_TRY(const storage::IndexPin indexes, co_await indexes_of(source));
+            indexes.transactions().collect(from, to, own);
+        }
+        goes_on = source->abort_bounds().stable < to || !is_whole;
         std::erase_if(own, [shared_end](const auto& one) { return one.last >= shared_end; });
         found.insert(found.end(), own.begin(), own.end());
     }

@@ -10,6 +10,7 @@
 #include "features/tiering/state/segment_id.h"
 #include "ottla/workers.h"
 #include "records/codec.h"
+#include "storage/segment/producer_state.h"
 
 namespace ottla::tiering {
 
@@ -157,9 +158,20 @@ Task<Result<remote::IndexFiles>> RemoteSource::read_index_files() {
 
 Task<Result<storage::IndexBytes>> RemoteSource::read_indexes() {
     CO_TRY(const remote::IndexFiles files, co_await read_index_files());
+    // Kafka before 4.0 does not record which segments have no aborts, and an empty index cannot end a search.
+    if (files.transactions.empty() && !segment_.is_txn_index_empty) {
+        storage::ProducerState producers;
+        if (producers.load_snapshot(files.producer_snapshot.span()))
+            stable_at_end_ = producers.first_open_transaction().value_or(segment_.end);
+    }
     co_return storage::IndexBytes{thinned_index(files.offsets, storage::OffsetIndex::kEntryBytes),
                                   thinned_index(files.times, storage::TimeIndex::kEntryBytes),
                                   files.transactions, segment_.size};
+}
+
+void RemoteSource::on_indexes_loaded() {
+    abort_bounds_ = storage::AbortBounds::of(indexes().transactions());
+    abort_bounds_.stable = std::max(abort_bounds_.stable, stable_at_end_);
 }
 
 }  // namespace ottla::tiering

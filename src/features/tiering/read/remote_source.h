@@ -12,6 +12,7 @@
 
 #include "features/tiering/context.h"
 #include "remote/format/segment_objects.h"
+#include "storage/segment/abort_bounds.h"
 #include "storage/segment/segment_source.h"
 
 namespace ottla::tiering {
@@ -27,6 +28,8 @@ public:
     [[nodiscard]] const RemoteSegment& segment() const { return segment_; }
     [[nodiscard]] const storage::LeaderEpochs& epochs() const { return epochs_; }
     [[nodiscard]] std::string log_path() const override { return keys_.log; }
+    /// Known once the indexes have been loaded.
+    [[nodiscard]] const storage::AbortBounds& abort_bounds() const { return abort_bounds_; }
 
     /// Finds out how `.log` is stored, unless the id tells.
     Task<Status> load_layout();
@@ -43,6 +46,7 @@ public:
 private:
     Task<Result<storage::IndexBytes>> read_indexes() override;
     [[nodiscard]] bool has_stored_indexes() const override { return true; }
+    void on_indexes_loaded() override;
     Task<Result<std::shared_ptr<const remote::Manifest>>> manifest();
     Task<Result<Buffer>> download(std::string key, uint64_t position, size_t length);
     Task<Result<Buffer>> read_compressed(uint64_t position, size_t length);
@@ -54,6 +58,9 @@ private:
     const std::optional<remote::SegmentKeys> recorded_keys_;
     storage::LeaderEpochs epochs_;
     std::shared_ptr<const remote::Manifest> manifest_;
+    storage::AbortBounds abort_bounds_;
+    /// The last stable offset at the end of the segment, if its producer snapshot was needed.
+    Offset stable_at_end_ = kNoOffset;
 };
 using RemoteSourcePtr = std::shared_ptr<RemoteSource>;
 
