@@ -22,8 +22,7 @@ function(ottla_tests)
 endfunction()
 
 file(GLOB units RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/* unit/features/*)
-foreach(folder ${units} sim sim/search fuzz tidy integration released suites/clients suites/parsers suites/arm64
-        suites/registry)
+foreach(folder ${units} sim sim/search fuzz tidy integration released suites/clients suites/parsers suites/registry)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

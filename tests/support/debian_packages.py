@@ -18,7 +18,7 @@ def debian_mirror():
 class Release:
     """Keeps its package lists and downloads in `folder`."""
 
-    def __init__(self, name, folder):
+    def __init__(self, name, folder, architecture=None):
         self.folder = pathlib.Path(folder)
         (self.folder / "sources.list").write_text(f"deb [signed-by={KEYS}] {debian_mirror()} {name} main\n")
         (self.folder / "lists/partial").mkdir(parents=True)
@@ -30,6 +30,8 @@ class Release:
             "Dir::Cache": self.folder,
             "APT::Sandbox::User": "root",
         }
+        if architecture:
+            options |= {"APT::Architecture": architecture, "APT::Architectures": architecture}
         self.options = [f"-o{option}={value}" for option, value in options.items()]
         subprocess.run(["apt-get", "-qq", *self.options, "update"], check=True)
 
