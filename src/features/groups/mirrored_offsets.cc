@@ -5,6 +5,8 @@
 #include "config/internal_topic_names.h"
 #include "coordinator/java_string.h"
 #include "features/groups/group_coordinators.h"
+#include "features/groups/membership.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "features/groups/share/share_state_driver.h"
 #include "metadata/mirrors.h"
 #include "shard/metadata_view.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "remote/backup/restore_point.h"
+#include "ottla/types.h"
 
 namespace ottla::remote {
 
