@@ -11,6 +11,41 @@ namespace ottla::storage {
 
 namespace {
 
+constexpr size_t kScanBytes = 1024UZ * 1024;
+
+/// The first entry of an index that `is_before` rejects.
+template <class Index>
+std::optional<typename Index::Entry> entry_after(const Index& index, auto is_before) {
+    size_t low = 0;
+    for (size_t high = index.size(); low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (is_before(index.entry(middle))) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low == index.size()) return std::nullopt;
+    return index.entry(low);
+}
+
+/// From `from` to the end of the first batch that the indexes know to reach `at`. It is only a hint
+/// for the size of a read: verifying bytes that it does not need is most of a lookup's cost.
+Task<size_t> bytes_to_search(const ReadContext& log, Offset from, WallTime at) {
+    if (from >= log.view.end()) co_return kScanBytes;
+    const SealedSegment segment = log.view.segment(log.view.index_of(from));
+    const auto indexes = co_await log.indexes.ensure(segment.source());
+    if (!indexes) co_return kScanBytes;
+    const auto reached =
+        entry_after(indexes->times(), [&](auto one) { return one.timestamp < at; });
+    if (!reached) co_return kScanBytes;
+    const auto next =
+        entry_after(indexes->offsets(), [&](auto one) { return one.offset <= reached->offset; });
+    const uint64_t begin = indexes->offsets().lookup(from).position;
+    const uint64_t end = next ? next->position : segment.size();
+    co_return end > begin ? std::min<uint64_t>(end - begin, 2 * kScanBytes) : kScanBytes;
+}
+
 /// The highest timestamp of the records at or after `from`.
 Result<WallTime> latest_in(const Chain& batches, Offset from, Codecs& codecs) {
     WallTime latest = kNoTimestamp;
@@ -86,7 +121,6 @@ void LogReader::prefetch(const Wanted& wanted) {
 }
 
 Task<Result<LogSlice>> LogReader::read_any(Offset from, Offset end) {
-    constexpr size_t kScanBytes = 1024UZ * 1024;
     return read_cold({from, std::min(end, log_.view.end()), kScanBytes, true}, /*is_fetch=*/false);
 }
 
@@ -175,8 +209,10 @@ Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(W
     CO_TRY_STATUS(log_.view.usable());
     const Gate::Pass pass = log_.users.enter();
     CO_TRY(Offset from, co_await search_start(at, log_.view.start()));
-    while (from < log_.view.end()) {
-        CO_TRY(const LogSlice slice, co_await read_any(from));
+    size_t bytes = co_await bytes_to_search(log_, from, at);
+    for (; from < log_.view.end(); bytes = kScanBytes) {
+        CO_TRY(const LogSlice slice,
+               co_await read_cold({from, log_.view.end(), bytes, true}, /*is_fetch=*/false));
         for (const Buffer& piece : slice.bytes.pieces()) {
             BatchCursor cursor(piece.span());
             while (cursor.next() == BatchStep::batch) {
