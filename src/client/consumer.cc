@@ -153,7 +153,9 @@ Task<std::vector<ConsumedRecord>> Consumer::poll_leaders(Duration wait) {
         const Duration share =
             records.empty() ? wait / static_cast<int64_t>(by_leader.size()) : Duration{};
         auto some = co_await poll_leader(leader, partitions, share);
-        if (some) {
+        if (some && records.empty()) {
+            records = *std::move(some);
+        } else if (some) {
             std::ranges::move(*some, std::back_inserter(records));
         } else {
             note(std::move(some).error());

@@ -27,6 +27,11 @@ void configure_heap(uint64_t memory_limit, bool returns_large_blocks) {
     }
 }
 
+void keep_freed_memory() {
+    ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+    ::mallopt(M_TRIM_THRESHOLD, 128 << 20);
+}
+
 uint64_t anonymous_memory() {
     uint64_t mapped = 0;
     uint64_t resident = 0;

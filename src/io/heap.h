@@ -12,6 +12,10 @@ namespace ottla::io {
 /// of 128 KiB or more goes back to the system when it is freed, at the cost of its page faults.
 void configure_heap(uint64_t memory_limit, bool returns_large_blocks);
 
+/// For a command that fills and frees some tens of MB again and again. Without it, each round gives
+/// its pages back to the system, and the next one faults them in.
+void keep_freed_memory();
+
 /// The resident bytes that are not backed by files, or 0 if they cannot be read.
 uint64_t anonymous_memory();
 

@@ -58,8 +58,14 @@ private:
 
     Result<bool> deliver(const std::string& topic,
                          std::span<const client::ConsumedRecord> records) override {
+        constexpr size_t kWriteBytes = size_t{64} * 1024;
         std::string text;
         for (const client::ConsumedRecord& record : records) {
+            if (text.size() >= kWriteBytes) {
+                TRY(const bool has_reader, try_print(text));
+                if (!has_reader) return false;
+                text.clear();
+            }
             const auto key = decoding.decode(topic, record, true);
             const auto value = decoding.decode(topic, record, false);
             const RecordView view{topic,

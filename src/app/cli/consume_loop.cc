@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "client/offsets.h"
 #include "client/retry.h"
+#include "io/heap.h"
 
 namespace ottla::app {
 namespace {
@@ -45,6 +46,7 @@ Status ConsumeOptions::set_isolation(std::string_view text) {
 }
 
 Task<Status> ConsumeLoop::run(Session session) {
+    io::keep_freed_memory();
     CO_TRY_STATUS(co_await find_partitions(session));
     if (options.group.empty()) {
         CO_TRY(const Offsets starts, co_await start_offsets(session, partitions_));
@@ -279,7 +281,7 @@ Task<Result<bool>> ConsumeLoop::poll_topics() {
 void ConsumeLoop::trim(const std::string& topic, std::vector<client::ConsumedRecord>& records) {
     int64_t left = options.max_records ? *options.max_records - delivered_ : INT64_MAX;
     if (!ends_ && !options.until && options.start < 0 && left >= std::ssize(records)) return;
-    std::vector<client::ConsumedRecord> kept;
+    auto kept = records.begin();
     TopicPartition partition{topic, PartitionIndex{0}};
     for (client::ConsumedRecord& record : records) {
         partition.partition = PartitionIndex{record.partition};
@@ -293,10 +295,11 @@ void ConsumeLoop::trim(const std::string& topic, std::vector<client::ConsumedRec
         if ((options.start >= 0 && time < options.start) ||
             (options.until && time >= *options.until))
             continue;
-        kept.push_back(std::move(record));
+        if (&*kept != &record) *kept = std::move(record);
+        ++kept;
         --left;
     }
-    records = std::move(kept);
+    records.erase(kept, records.end());
 }
 
 Task<Result<bool>> ConsumeLoop::keep_up(Session session) {

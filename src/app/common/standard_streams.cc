@@ -44,7 +44,11 @@ std::string printable_lines(std::string_view text) {
 bool write_output(std::string_view text) {
     const auto is_plain = [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\t'; };
     std::string shown;
-    if (!std::ranges::all_of(text, is_plain) && output_is_terminal()) {
+    // For a long text, the system call costs less than the search.
+    constexpr size_t kMaxSearchedBytes = 1024;
+    const bool may_need_escapes =
+        text.size() > kMaxSearchedBytes || !std::ranges::all_of(text, is_plain);
+    if (may_need_escapes && output_is_terminal()) {
         shown = printable_lines(text);
         text = shown;
     }
