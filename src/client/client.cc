@@ -239,7 +239,15 @@ Task<Result<Topic>> Client::topic(std::string name, bool create, Instant deadlin
 }
 
 Task<Result<Connection*>> Client::leader(std::string name, int32_t partition, Instant deadline) {
-    CO_TRY(BrokerId id, co_await leader_of(*this, name, partition, deadline));
+    // The cache is read in place, because `topic` copies the leaders of all partitions.
+    BrokerId id = kNoBroker;
+    if (const auto known = topics_.find(name); known != topics_.end() && known->second.is_fresh) {
+        const std::map<int32_t, BrokerId>& leaders = known->second.topic.leaders;
+        if (leaders.contains(partition)) id = leaders.at(partition);
+    }
+    if (id == kNoBroker) {
+        CO_TRY(id, co_await leader_of(*this, name, partition, deadline));
+    }
     const auto locate = [&] {
         forget(name);
         return leader_of(*this, name, partition, deadline);

@@ -23,6 +23,8 @@ constexpr int16_t kFirstVersionWithTopicId = 13;
 constexpr int16_t kMaxTransactionalProduce = 11;
 constexpr int16_t kMaxAddPartitions = 3;
 constexpr int16_t kMaxEndTxn = 4;
+/// Of the batches in a request that has several. It is the default of Java's max.request.size.
+constexpr size_t kMaxCombinedBytes = size_t{1} << 20U;
 
 Status transaction_status(std::string_view id, int16_t wire) {
     const auto code = static_cast<ErrorCode>(wire);
@@ -30,7 +32,29 @@ Status transaction_status(std::string_view id, int16_t wire) {
     return fail(code, fmt::format("transactional id {}: {}", id, name_of(code)));
 }
 
+Result<Offset> outcome_of(std::string_view topic,
+                          const protocol::ProduceResponse::PartitionProduceResponse& outcome) {
+    const auto code = static_cast<ErrorCode>(outcome.error_code);
+    if (code == ErrorCode::none) return Offset{outcome.base_offset};
+    auto message = outcome.error_message;
+    if (!outcome.record_errors.empty() && outcome.record_errors[0].batch_index_error_message) {
+        message = outcome.record_errors[0].batch_index_error_message;
+    }
+    return fail(code, fmt::format("{}-{}: {}", topic, outcome.index,
+                                  message.value_or(std::string(name_of(code)))));
+}
+
 }  // namespace
+
+/// The task that adds the first batch sends it, and the others wait for `done`.
+struct Producer::Request {
+    explicit Request(Runtime& runtime) : done(runtime) {}
+    std::map<int32_t, Buffer> batches;
+    size_t bytes = 0;
+    bool is_sent = false;
+    Result<Outcomes> outcomes;
+    Event done;
+};
 
 Producer::Producer(Client& client, ProducerOptions options)
     : client_(client), options_(std::move(options)), asking_for_id_(client.runtime(), 1) {}
@@ -163,6 +187,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
         const ErrorCode code = result ? ErrorCode::none : result.error().code;
         sequencer_.on_result(name, code, static_cast<int32_t>(records.size()));
         if (result || (sends == 1 && is_record_error(code))) co_return result;
+        topics_.erase(topic);
         const bool late =
             sends > options_.max_retries || runtime.now() + options_.retry_backoff >= deadline;
         if (!is_retriable(code) || late) {
@@ -186,29 +211,79 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
     if (options_.transactional_id && !lane(topic, partition).is_in_transaction) {
         CO_TRY_STATUS(co_await add_to_transaction(topic, partition, deadline));
     }
-    CO_TRY(const Topic found, co_await client_.topic(topic, true, deadline));
-    CO_TRY(Connection * leader, co_await client_.leader(topic, partition, deadline));
-    auto request =
-        produce_request({topic, found.id}, {{partition, batch}}, options_.request_timeout);
+    CO_TRY(const auto request, co_await request_for(topic, partition, batch.size(), deadline));
+    request->bytes += batch.size();
+    request->batches.emplace(partition, std::move(batch));
+    if (request->batches.size() > 1) {
+        CO_TRY_STATUS(co_await request->done.wait());
+    } else {
+        // Tasks that are ready add their batches. Each may have made a further one ready.
+        for (size_t count = 0; options_.combines_batches && count < request->batches.size();) {
+            count = request->batches.size();
+            co_await client_.runtime().yield();
+        }
+        request->is_sent = true;
+        request->outcomes = co_await send(topic, std::move(request->batches), deadline);
+        request->done.notify_all();
+    }
+    if (!request->outcomes) co_return std::unexpected(request->outcomes.error());
+    if (options_.acks == 0) co_return kNoOffset;
+    const auto outcome = request->outcomes->find(partition);
+    if (outcome != request->outcomes->end()) co_return outcome->second;
+    co_return fail(ErrorCode::malformed,
+                   "the Produce response does not match the requested partitions");
+}
+
+Task<Result<std::shared_ptr<Producer::Request>>> Producer::request_for(std::string topic,
+                                                                       int32_t partition,
+                                                                       size_t bytes,
+                                                                       Instant deadline) {
+    if (!options_.combines_batches) co_return std::make_shared<Request>(client_.runtime());
+    if (!topics_.contains(topic)) {
+        CO_TRY(Topic found, co_await client_.topic(topic, true, deadline));
+        topics_[topic] = std::move(found);
+    }
+    const std::map<int32_t, BrokerId>& leaders = topics_.at(topic).leaders;
+    const BrokerId leader = leaders.contains(partition) ? leaders.at(partition) : kNoBroker;
+    std::weak_ptr<Request>& last = last_requests_[{topic, leader}];
+    std::shared_ptr<Request> request = last.lock();
+    if (!request || request->is_sent || leader == kNoBroker ||
+        request->bytes + bytes > std::min(kMaxCombinedBytes, options_.max_batch_bytes)) {
+        last = request = std::make_shared<Request>(client_.runtime());
+    }
+    co_return request;
+}
+
+Task<Result<Producer::Outcomes>> Producer::send(std::string topic,
+                                                std::map<int32_t, Buffer> batches,
+                                                Instant deadline) {
+    Uuid id;
+    if (const auto known = topics_.find(topic); known != topics_.end()) {
+        id = known->second.id;
+    } else {
+        CO_TRY(const Topic found, co_await client_.topic(topic, true, deadline));
+        id = found.id;
+    }
+    CO_TRY(Connection * leader, co_await client_.leader(topic, batches.begin()->first, deadline));
+    auto request = produce_request({topic, id}, batches, options_.request_timeout);
     request.acks = options_.acks;
     request.transactional_id = options_.transactional_id;
-    int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
+    int16_t at_most = id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
     if (options_.transactional_id) at_most = kMaxTransactionalProduce;
+    Outcomes outcomes;
     if (options_.acks == 0) {
         CO_TRY(const int16_t version, leader->version_of(protocol::ApiKey::produce, at_most));
         CO_TRY_STATUS(leader->send(request, version));
-        co_return kNoOffset;
+        co_return outcomes;
     }
-    CO_TRY(auto answer, co_await leader->call(std::move(request), deadline, at_most));
-    CO_TRY(const auto outcome, produce_result(answer));
-    const auto code = static_cast<ErrorCode>(outcome.error_code);
-    if (code == ErrorCode::none) co_return Offset{outcome.base_offset};
-    auto message = outcome.error_message;
-    if (!outcome.record_errors.empty() && outcome.record_errors[0].batch_index_error_message) {
-        message = outcome.record_errors[0].batch_index_error_message;
+    CO_TRY(const auto response, co_await leader->call(std::move(request), deadline, at_most));
+    was_throttled_ = was_throttled_ || response.throttle_time_ms > 0;
+    for (const auto& of_topic : response.responses) {
+        for (const auto& outcome : of_topic.partition_responses) {
+            outcomes.emplace(outcome.index, outcome_of(topic, outcome));
+        }
     }
-    co_return fail(code, fmt::format("{}-{}: {}", topic, partition,
-                                     message.value_or(std::string(name_of(code)))));
+    co_return outcomes;
 }
 
 }  // namespace ottla::client

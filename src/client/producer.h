@@ -4,8 +4,10 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/client.h"
@@ -47,6 +49,8 @@ struct ProducerOptions {
     int64_t max_retries = INT64_MAX;
     /// A batch that is larger, after compression, fails with message_too_large without being sent.
     size_t max_batch_bytes = SIZE_MAX;
+    /// Batches for one topic and leader that are appended at the same time share a request.
+    bool combines_batches = false;
 };
 
 class Producer {
@@ -61,6 +65,8 @@ public:
                                 Instant deadline);
     /// Commits the open transaction, if there is one. No `append` may be in progress.
     Task<Status> commit(Instant deadline);
+    /// Whether a quota has throttled a request since the last call.
+    bool take_throttled() { return std::exchange(was_throttled_, false); }
 
 private:
     struct Lane {
@@ -68,6 +74,10 @@ private:
         Budget one_at_a_time;
         bool is_in_transaction = false;
     };
+    struct Request;
+    /// The base offset or the error of each partition.
+    using Outcomes = std::map<int32_t, Result<Offset>>;
+
     /// To the transaction coordinator, or to any broker without a transactional id.
     Task<Result<Connection*>> coordinator(Instant deadline);
     Task<Status> ensure_id(std::string topic, Instant deadline);
@@ -82,13 +92,26 @@ private:
                                   int32_t partition,
                                   Buffer batch,
                                   Instant deadline);
+    /// The request that takes the next `bytes` for this partition's leader. It may be a new one.
+    Task<Result<std::shared_ptr<Request>>> request_for(std::string topic,
+                                                       int32_t partition,
+                                                       size_t bytes,
+                                                       Instant deadline);
+    /// Sends one request, to the leader of the first partition.
+    Task<Result<Outcomes>> send(std::string topic,
+                                std::map<int32_t, Buffer> batches,
+                                Instant deadline);
 
     Client& client_;
     ProducerOptions options_;
     Codecs codecs_;
     Sequencer sequencer_;
     Budget asking_for_id_;
+    bool was_throttled_ = false;
     std::map<std::pair<std::string, int32_t>, Lane> lanes_;
+    /// With combines_batches, until a batch fails. Client::topic copies every partition's leader.
+    std::map<std::string, Topic> topics_;
+    std::map<std::pair<std::string, BrokerId>, std::weak_ptr<Request>> last_requests_;
 };
 
 }  // namespace ottla::client

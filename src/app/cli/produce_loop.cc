@@ -13,7 +13,6 @@
 namespace ottla::app {
 namespace {
 
-constexpr size_t kMaxRoundBytes = size_t{512} * 1024;
 constexpr size_t kRecordOverhead = 32;
 
 }  // namespace
@@ -71,8 +70,8 @@ Task<Status> ProduceLoop::send_file(Session session,
         const int64_t first_line = reader.line_number() + 1;
         CO_TRY(has_more, read_round(reader, round));
         std::vector<Task<Status>> sends;
-        for (auto& [partition, records] : round)
-            sends.push_back(send(session, producer, partition, records));
+        for (auto& [partition, batch] : round)
+            sends.push_back(send(session, producer, partition, batch.records));
         const auto results = co_await when_all(session.client.runtime(), std::move(sends));
         for (const auto& [line, why] : rejections_) notices_.add(reader.position(line), why);
         rejected_ += std::ssize(std::exchange(rejections_, {}));
@@ -85,6 +84,8 @@ Task<Status> ProduceLoop::send_file(Session session,
         }
         // With acks=0 nothing above has waited, and the connection writes only while this task does.
         if (settings.options.acks == 0) CO_TRY_STATUS(co_await flush_requests(session, metadata_));
+        const bool may_grow = settings.options.acks != 0 && !producer.take_throttled();
+        round_bytes_ = may_grow ? std::min(2 * round_bytes_, kMaxRoundBytes) : kMaxBatchBytes;
         partitioner_->end_batch();
     }
     co_return Status();
@@ -103,7 +104,7 @@ Task<> ProduceLoop::fit_line_limit(Session session, LineReader& reader) {
 
 Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
     size_t bytes = 0;
-    for (size_t count = 0; count < max_batch_records && bytes < kMaxRoundBytes; ++count) {
+    for (size_t count = 0; bytes < round_bytes_; ++count) {
         if (count > 0 && (!reader.is_ready() || reader.is_too_long())) break;
         auto line = reader.next();
         if (!line && line.error().code != ErrorCode::message_too_large)
@@ -111,18 +112,20 @@ Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
         if (line && !*line) return false;
         if (line) bytes += (*line)->size() + kRecordOverhead;
         const bool is_too_long = !line;
-        const Status added = line ? add(**std::move(line), reader.line_number(), round)
-                                  : std::unexpected(line.error());
+        const Result<bool> added = line ? add(**std::move(line), reader.line_number(), round)
+                                        : std::unexpected(line.error());
         if (!added) rejections_[reader.line_number()] = added.error().detail;
+        if (added && *added) break;
         if (is_too_long)
             break;  // Reported now, because the rest of the line may take long to skip.
     }
     return true;
 }
 
-Status ProduceLoop::add(std::string line, int64_t number, Round& round) {
+Result<bool> ProduceLoop::add(std::string line, int64_t number, Round& round) {
+    const size_t bytes = line.size() + kRecordOverhead;
     TRY(auto input, parse(std::move(line)));
-    if (!input) return {};
+    if (!input) return false;
     const int32_t partition =
         input->partition ? *input->partition : partitioner_->choose(input->key);
     if (const Status exists = check_partition(metadata_, partition); !exists)
@@ -131,8 +134,10 @@ Status ProduceLoop::add(std::string line, int64_t number, Round& round) {
     client::RecordToSend record{std::move(input->key), std::move(input->value),
                                 std::move(input->headers)};
     if (input->timestamp) record.timestamp = WallTime{*input->timestamp};
-    round[partition].push_back({number, std::move(record)});
-    return {};
+    Batch& batch = round[partition];
+    batch.records.push_back({number, bytes, std::move(record)});
+    batch.bytes += bytes;
+    return batch.bytes >= batch_bytes_ || batch.records.size() >= max_batch_records;
 }
 
 /// A broker rejects a batch as a whole, so a rejected batch is halved until the cause stands alone.
@@ -142,7 +147,7 @@ Task<Status> ProduceLoop::send(Session session,
                                std::span<Pending> records) {
     // A large record ends its round. It is sent alone, because a single record need not be copied.
     const client::RecordToSend& last = records.back().record;
-    if (records.size() > 1 && last.value && last.value->size() > kMaxRoundBytes) {
+    if (records.size() > 1 && last.value && last.value->size() > kMaxBatchBytes) {
         CO_TRY_STATUS(
             co_await send(session, producer, partition, records.first(records.size() - 1)));
         records = records.last(1);
@@ -161,6 +166,11 @@ Task<Status> ProduceLoop::send(Session session,
         rejections_[records.front().line] = error_text(appended.error());
         last_rejection_ = appended.error().code;
     } else {
+        if (appended.error().code == ErrorCode::message_too_large) {
+            size_t bytes = 0;
+            for (const Pending& pending : records) bytes += pending.bytes;
+            batch_bytes_ = std::min(batch_bytes_, bytes / 2);
+        }
         CO_TRY_STATUS(
             co_await send(session, producer, partition, records.first(records.size() / 2)));
         CO_TRY_STATUS(

@@ -21,7 +21,7 @@ namespace ottla::app {
 Result<Codec> parse_codec(std::string_view option, std::string_view name);
 
 struct ProducerSettings {
-    client::ProducerOptions options;
+    client::ProducerOptions options{.combines_batches = true};
     client::Partitioning partitioning = client::Partitioning::by_key;
     /// max.block.ms and delivery.timeout.ms; by default, the session's timeout.
     std::optional<Duration> metadata_timeout;
@@ -51,18 +51,29 @@ protected:
     virtual void show_prompt() {}
 
 private:
+    static constexpr size_t kMaxBatchBytes = size_t{512} * 1024;
+    static constexpr size_t kMaxRoundBytes = 4 * kMaxBatchBytes;
+
     struct Pending {
         int64_t line;
+        /// An estimate, from the size of the line.
+        size_t bytes;
         client::RecordToSend record;
     };
-    using Round = std::map<int32_t, std::vector<Pending>>;
+    struct Batch {
+        std::vector<Pending> records;
+        size_t bytes = 0;
+    };
+    /// What is sent together, by partition. It ends when one of its batches is full.
+    using Round = std::map<int32_t, Batch>;
 
     Task<Status> send_file(Session session, client::Producer& producer, LineReader& reader);
     /// Raises the limit of `reader` to what the topic takes.
     Task<> fit_line_limit(Session session, LineReader& reader);
     /// Returns false at the end of the input.
     Result<bool> read_round(LineReader& reader, Round& round);
-    Status add(std::string line, int64_t number, Round& round);
+    /// Returns whether the record has filled its batch.
+    Result<bool> add(std::string line, int64_t number, Round& round);
     Task<Status> send(Session session,
                       client::Producer& producer,
                       int32_t partition,
@@ -70,6 +81,11 @@ private:
     void trying_again(const Error& why, Duration so_far) override;
 
     client::Topic metadata_;
+    /// It shrinks to what the topic accepts.
+    size_t batch_bytes_ = kMaxBatchBytes;
+    /// A large round saves the brokers syncs, but under a low quota it would outlast its timeout.
+    /// So it grows only while the responses show no throttling.
+    size_t round_bytes_ = kMaxBatchBytes;
     std::map<int64_t, std::string> rejections_;  ///< of this round, by line
     int64_t sent_ = 0;
     int64_t rejected_ = 0;
