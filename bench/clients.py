@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
+import network
 from harness import Broker
 from messages import Connection
 from wire import batch
@@ -64,6 +65,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=600)
     rounds = parser.parse_args().rounds
+    network.enter()
     for client_ids in (10, 100_000):
         measure(client_ids, rounds)
 

@@ -22,6 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent / "versus_kafka"))
 import brokers  # noqa: E402
 import machine  # noqa: E402
+import network  # noqa: E402
 from encryption import running  # noqa: E402
 from many import Limited  # noqa: E402
 from wire import Wire, text  # noqa: E402
@@ -125,11 +126,12 @@ def main():
     parser.add_argument("--override", action="append", default=[])
     parser.add_argument("--output", choices=["text", "json"], default="text")
     options = parser.parse_args()
+    jars = options.system == "kafka" and subprocess.check_output([brokers.KAFKA, "jars"], text=True).strip()
+    network.enter()
     files = options.consumers + 1000
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, max(files, resource.getrlimit(resource.RLIMIT_NOFILE)[1])))
     if options.system == "kafka":
-        jars = subprocess.check_output([brokers.KAFKA, "jars"], text=True).strip()
-        with running(brokers.make("kafka", tempfile.gettempdir(), {"jars": jars})) as broker:
+        with running(brokers.Kafka(tempfile.gettempdir(), {"jars": jars})) as broker:
             rows = measure(broker, options)
     else:
         most = min(options.consumers + 20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1])

@@ -21,6 +21,7 @@ sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integratio
 
 import faults  # noqa: E402
 import mixed_test  # noqa: E402
+import network  # noqa: E402
 import nodes  # noqa: E402
 
 BUFFERS = ("socket.send.buffer.bytes", "socket.receive.buffer.bytes", "replica.socket.receive.buffer.bytes")
@@ -42,6 +43,8 @@ def distant(kind: Any, overrides: dict[str, int]) -> type:
             )
             nodes.ip("link", "set", "slow", "mtu", "9000", "netns", self.space, "up")
             nodes.ip("netns", "exec", self.space, "sh", "-c", "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter")
+            network.choose(network.CUBIC)
+            network.choose(network.CUBIC, self.space)
 
         def __exit__(self, *details: object) -> None:
             os.close(self.tunnel)
@@ -58,6 +61,7 @@ def megabytes_per_second(kind: type, options: argparse.Namespace) -> float:
         cluster = stack.enter_context(nodes.Cluster((kind,) * nodes.COUNT))
         for node in cluster.nodes:
             stack.enter_context(faults.delay_by(node, cluster.others(node), options.round_trip_ms / 2000))
+            network.choose(network.CUBIC, node.space)
         words = [options.load, "produce", "far", "--bootstrap-server", cluster.nodes[0].address, "--output", "json"]
         words += ["--replicas", "1,2,3", "--partitions", "1", "--connections", "8", "--in-flight", "8"]
         words += ["--patience", "120", "--warmup", "8", "--seconds", str(options.seconds)]
@@ -69,9 +73,10 @@ def main() -> None:
     parser.add_argument("--round-trip-ms", type=float, default=70)
     parser.add_argument("--seconds", type=int, default=15)
     parser.add_argument("--only", action="append", choices=list(SETTINGS), help="socket buffer settings, repeatable")
-    parser.add_argument("--load", default=str(ROOT / "build/bench/ottla_load"))
+    parser.add_argument("--load", default=str(ROOT / "build/release/ottla_load"))
     options = parser.parse_args()
     nodes.enter_own_network()
+    network.enter(always=True)
     for name in options.only or SETTINGS:
         ours, theirs = (
             megabytes_per_second(distant(kind, SETTINGS[name]), options) for kind in (nodes.Node, mixed_test.KafkaNode)

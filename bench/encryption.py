@@ -1,20 +1,16 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What encryption costs. $OTTLA is the binary.
+"""What encryption at rest costs: large batches and single durable writes, on a plain and on an encrypted loop device.
+It needs root. $OTTLA is the binary.
 
-    tls       the broker's CPU per GB produced and fetched over TLS, beside Apache Kafka and beside plaintext
-    at-rest   the same load, and single durable writes, on a plain and on an encrypted loop device (as root)
-
-One connection moves batches of 512 KiB, four requests in flight; the client reads no records. At rest the kernel
-encrypts in threads of its own, so there the CPU of the whole machine counts, without the client's: it must be
-otherwise idle. """
+One connection moves batches of 512 KiB, four requests in flight; the client reads no records. The kernel encrypts in
+threads of its own, so the CPU of the whole machine counts, without the client's: it must be otherwise idle. """
 import argparse
 import contextlib
 import fcntl
 import os
 import pathlib
 import socket
-import ssl
 import statistics
 import struct
 import subprocess
@@ -26,6 +22,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(ROOT / "tests/integration"), str(ROOT / "bench/versus_kafka")]
 sys.dont_write_bytecode = True
 import brokers  # noqa: E402  (needs the path above)
+import network  # noqa: E402
 import wire  # noqa: E402
 from machine import busy_seconds  # noqa: E402
 
@@ -37,22 +34,14 @@ def run(*words, stdin=b""):
     return subprocess.run(list(map(str, words)), input=stdin, check=True, capture_output=True).stdout.decode().strip()
 
 
-def process_cpu(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
 class Load(wire.Wire):
     """Writes a topic of `gigabytes` and reads it."""
 
     BATCH = wire.batch([os.urandom(1014)] * RECORDS, int(time.time() * 1000))
 
-    def __init__(self, port, topic, gigabytes, authority=None):
+    def __init__(self, port, topic, gigabytes):
         super().__init__(port, timeout=120)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if authority:
-            context = ssl.create_default_context(cafile=authority)
-            self.socket = context.wrap_socket(self.socket, server_hostname="localhost")
         self.topic, self.fetches = topic, int(gigabytes * 1e9 / len(self.BATCH) / BATCHES_PER_FETCH)
         self.gigabytes = self.fetches * BATCHES_PER_FETCH * len(self.BATCH) / 1e9
         self.create_topic(topic, 1)
@@ -109,6 +98,7 @@ class Load(wire.Wire):
 @contextlib.contextmanager
 def running(broker):
     try:
+        broker.prepare()
         broker.start()
         while True:
             assert broker.process.poll() is None, pathlib.Path(broker.directory, "broker.log").read_text()
@@ -121,45 +111,11 @@ def running(broker):
         broker.remove()
 
 
-def with_tls(system, folder, port):
-    """A broker with a second listener on `port`."""
-    programs = {"ottla": os.environ["OTTLA"], "jars": system == "kafka" and run(brokers.KAFKA, "jars")}
-    broker = brokers.make(system, folder, programs)
-    settings = [f"listeners=PLAINTEXT://{broker.address},SSL://127.0.0.1:{port},"
-                f"CONTROLLER://127.0.0.1:{broker.port + 1}",
-                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
-                "controller.listener.names=CONTROLLER", "ssl.keystore.type=PEM",
-                f"ssl.keystore.location={folder}/own.pem"]
-    if system == "ottla":
-        broker.overrides = settings
-    else:
-        with open(f"{broker.directory}/kafka.properties", "a") as file:
-            file.write("\n".join(settings))
-    return broker
-
-
 def report(title, rounds):
     """Medians; the first round is the warm-up."""
     medians = [statistics.median(column) for column in zip(*rounds[1:])]
     print(f"| {title} | " + " | ".join(f"{value:.2f}" if value < 20 else f"{value:.0f}" for value in medians) + " |",
           flush=True)
-
-
-def tls(folder, asked):
-    own = pathlib.Path(folder, "own.pem")
-    own.write_text(run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout",
-                       "-"))
-    print("| | produce CPU s/GB | MB/s | fetch CPU s/GB | MB/s |\n|---|---|---|---|---|")
-    for system in asked.systems.split(","):
-        tls_port = brokers.two_free_ports()
-        with running(with_tls(system, folder, tls_port)) as broker:
-            for port, authority in ((tls_port, own), (broker.port, None)):
-                rounds = []
-                for number in range(asked.rounds + 1):
-                    load = Load(port, f"t-{port}-{number}", asked.gigabytes, authority)
-                    rounds.append([figure for work in (load.write, load.read)
-                                   for figure in load.measure(work, lambda: process_cpu(broker.pid))])
-                report(f"{system}, {load.socket.cipher()[0] if authority else 'plaintext'}", rounds)
 
 
 def encrypt_directory(path):
@@ -213,9 +169,7 @@ def at_rest(folder, asked):
         evict(directory)
 
     has_mapper = os.path.exists("/dev/mapper/control")
-    if has_mapper:
-        run(ROOT / "dev", "install", "cryptsetup-bin")
-    else:
+    if not has_mapper:
         print("This kernel has no device mapper: fscrypt, with the same cipher, is measured instead of dm-crypt.")
     run("dd", "if=/dev/zero", f"of={folder}/disk", "bs=1M", f"count={int(asked.gigabytes * 2000) + 1500}",
         "oflag=direct")
@@ -223,7 +177,7 @@ def at_rest(folder, asked):
     for _ in range(asked.rounds + 1):
         for encryption, found in rounds.items():
             with volume(folder, encryption) as directory, \
-                    running(brokers.make("ottla", directory, {"ottla": os.environ["OTTLA"]})) as broker:
+                    running(brokers.Ottla(directory, {"ottla": os.environ["OTTLA"]})) as broker:
                 load = Load(broker.port, "t", asked.gigabytes)
                 found.append([*load.measure(write_through, cpu), *load.measure(load.read, cpu), load.single_write_us()])
     print("| encryption | produce CPU s/GB | MB/s | cold fetch CPU s/GB | MB/s | one durable record, p50 us |")
@@ -234,13 +188,12 @@ def at_rest(folder, asked):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=("tls", "at-rest"))
     parser.add_argument("--gigabytes", type=float, default=0.5, help="of each round")
     parser.add_argument("--rounds", type=int, default=3, help="after one to warm up")
-    parser.add_argument("--systems", default="ottla,kafka")
     asked = parser.parse_args()
+    network.enter()
     with tempfile.TemporaryDirectory(prefix="ottla-encryption-") as folder:
-        (tls if asked.what == "tls" else at_rest)(folder, asked)
+        at_rest(folder, asked)
 
 
 if __name__ == "__main__":

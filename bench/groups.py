@@ -13,6 +13,7 @@ import pathlib
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/integration"))
+import network  # noqa: E402
 from group_members import SETTINGS, ShareMember, StreamsMember, caller  # noqa: E402
 from harness import Broker, cli  # noqa: E402
 from messages import Connection  # noqa: E402
@@ -60,6 +61,7 @@ def measure_assignment(tasks: int) -> None:
 
 
 if __name__ == "__main__":
+    network.enter()
     for group_kind in ("share", "streams"):
         for groups in (100, 1000):
             measure(group_kind, groups)

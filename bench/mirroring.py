@@ -21,6 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
 
 import mirrors  # noqa: E402
+import network  # noqa: E402
 import suite  # noqa: E402
 from harness import Broker, run  # noqa: E402
 from librdkafka import CACHE, kafka  # noqa: E402
@@ -186,6 +187,8 @@ def main() -> None:
     parser.add_argument("--partitions", type=int, default=1000, help="of the failover")
     parser.add_argument("--only", choices=("rate", "lag", "failover"), action="append")
     options = parser.parse_args()
+    mirror_maker_jars()
+    network.enter()
     parts = options.only or ("rate", "lag", "failover")
     for copier in COPIERS:
         if "rate" in parts:

@@ -10,6 +10,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
+import network  # noqa: E402
 from many import Limited  # noqa: E402
 from messages import Codec, Connection  # noqa: E402
 from wire import text  # noqa: E402
@@ -37,6 +38,7 @@ def main():
     parser.add_argument("--commits", type=int, default=200_000)
     parser.add_argument("--partitions", type=int, default=1, help="of __consumer_offsets")
     options = parser.parse_args()
+    network.enter()
     groups = options.commits // COMMITS_OF_A_GROUP
     with Limited(4096, f"offsets.topic.num.partitions={options.partitions}") as broker:
         broker.start()

@@ -6,11 +6,21 @@ import pathlib
 import statistics
 import sys
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
 
+import network  # noqa: E402
+import nodes  # noqa: E402
 import overload_test  # noqa: E402
+
+
+class CubicNode(overload_test.BudgetedNode):
+    def __init__(self, number: int) -> None:
+        super().__init__(number)
+        network.choose(network.CUBIC)
+        network.choose(network.CUBIC, self.space)
 
 
 class Throughput(overload_test.Overload):
@@ -24,4 +34,7 @@ class Throughput(overload_test.Overload):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    nodes.enter_own_network()
+    network.enter(always=True)
+    with unittest.mock.patch.object(overload_test, "BudgetedNode", CubicNode):
+        unittest.main(verbosity=2)

@@ -16,6 +16,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
+import network  # noqa: E402
 from many import Limited, fetch, produce  # noqa: E402
 from wire import Wire, batch  # noqa: E402
 
@@ -105,6 +106,7 @@ def main():
     parser.add_argument("--override", action="append", default=[])
     parser.add_argument("--output", choices=["text", "json"], default="text")
     options = parser.parse_args()
+    network.enter()
     options.topics = options.topics or max(1, options.partitions // 2000)
     measure = Measure(options)
     if options.directory:

@@ -17,6 +17,7 @@ import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path += [str(TESTS / "integration"), str(TESTS / "suites/cluster")]
+import network  # noqa: E402
 from harness import Broker  # noqa: E402
 from librdkafka import kafka  # noqa: E402
 from sandboxes import Sandbox  # noqa: E402
@@ -62,6 +63,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--plain", action="store_true")
     options = parser.parse_args()
+    network.enter()
     times: Times = collections.defaultdict(list)
     for _ in range(options.rounds):
         if options.plain:

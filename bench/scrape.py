@@ -15,6 +15,7 @@ import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
+import network  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from many import Limited  # noqa: E402
 from messages import Connection  # noqa: E402
@@ -66,6 +67,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--override", action="append", default=[], metavar="KEY=VALUE")
     options = parser.parse_args()
+    network.enter()
     address = f"127.0.0.1:{free_port()}"
     url = f"http://{address}/metrics"
     records = batch([b"x" * 100], timestamp=int(time.time() * 1000))

@@ -20,11 +20,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "versus_kafka")
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/integration"))
 import brokers
 import machine
-import measures
+import network
+from load_generator import Generator, replicas_from
 from messages import Connection
 
 ROOT = machine.ROOT
 PARTITIONS = 64
+SECONDS = 4
 METRICS = {
     "messages": "ottla_event_loop_messages_total",
     "shard wake-ups": "ottla_event_loop_wakeups_total",
@@ -50,8 +52,8 @@ def thread_wakeups(pid: int) -> int:
 class Nodes:
     """The first one leads all partitions. Each load returns how many requests it made."""
 
-    def __init__(self, bench: measures.Bench, nodes: list[brokers.Ottla], shards: int) -> None:
-        self.bench, self.nodes = bench, nodes
+    def __init__(self, generator: Generator, nodes: list[brokers.Ottla], shards: int) -> None:
+        self.generator, self.nodes = generator, nodes
         self.admin = [f"127.0.0.1:{brokers.two_free_ports()}" for _ in nodes]
         for node, address in zip(nodes, self.admin, strict=True):
             node.overrides = [f"ottla.shards={shards}", f"admin.listener={address}"]
@@ -77,24 +79,23 @@ class Nodes:
         requests = load()
         return {name: value - before[name] for name, value in self.counts().items()} | {"requests": requests}
 
-    def load(self, mode: str, *options: object) -> Counts:
-        replicas = ("--replicas", measures.replicas_from(0)) if len(self.nodes) > 1 else ()
-        shape = ("--partitions", PARTITIONS, "--record-bytes", 100, "--batch-bytes", 100, "--in-flight", 1)
-        return dict(self.bench.load(self.nodes[0], mode, "topic", *replicas, *shape, "--connections", 1, *options))
+    def load(self, mode: str, options: str) -> Counts:
+        shape = f"--partitions {PARTITIONS} --record-bytes 100 --batch-bytes 100 --in-flight 1 --connections 1"
+        return self.generator.run(self.nodes[0], f"{mode} topic {replicas_from(0, len(self.nodes))} {shape} {options}")
 
     def idle(self) -> float:
-        time.sleep(self.bench.seconds)
+        time.sleep(SECONDS)
         return 0
 
     def produce(self) -> float:
-        return self.load("fill", "--records", 20 * PARTITIONS, "--seconds", 120)["requests"]
+        return self.load("fill", f"--records {20 * PARTITIONS} --seconds 120")["requests"]
 
     def produce_to_all(self) -> float:
         # The generator's first record for each partition counts as one more.
-        return self.load("produce", "--request-partitions", PARTITIONS, "--seconds", 2)["requests"] + 1
+        return self.load("produce", f"--request-partitions {PARTITIONS} --seconds 2")["requests"] + 1
 
     def tail(self) -> float:
-        return self.load("latency", "--rate", 100, "--seconds", 2 * self.bench.seconds)["requests"]
+        return self.load("latency", f"--rate 100 --seconds {2 * SECONDS}")["requests"]
 
     def commit_offsets(self, count: int = 1000) -> float:
         connection = Connection(self.nodes[0].port)
@@ -107,9 +108,9 @@ class Nodes:
 
 
 def rows_of(nodes: Nodes) -> Iterator[tuple[str, list[float]]]:
-    for node in nodes.nodes:
-        replicas = ("--replicas", node.number) if isinstance(node, brokers.Member) else ()
-        nodes.bench.load(node, "first", f"first-{node.port}", "--partitions", 1, *replicas)
+    for index, node in enumerate(nodes.nodes, 1):
+        replicas = f"--replicas {index}" if len(nodes.nodes) > 1 else ""
+        nodes.generator.run(node, f"first first-{index} --partitions 1 {replicas}")
     nodes.produce()
     loads = {"produce to 1 partition": nodes.produce, "the same and a fetch of 64": nodes.tail}
     loads["produce to 64 partitions"] = nodes.produce_to_all
@@ -125,15 +126,12 @@ def rows_of(nodes: Nodes) -> Iterator[tuple[str, list[float]]]:
         yield label, [(cost[key] - scrape[key] - rates[key] * cost["seconds"]) / cost["requests"] for key in COLUMNS]
 
 
-def run(bench: measures.Bench, node_count: int, shards: int) -> None:
-    alone = node_count == 1
-    place = (bench.parent, bench.programs)
-    nodes = [brokers.Ottla(*place)] if alone else brokers.Cluster("ottla", *place).nodes
+def run(generator: Generator, nodes: list[brokers.Ottla], shards: int) -> None:
     try:
-        for label, values in rows_of(Nodes(bench, nodes, shards)):
-            print(f"{node_count:5} {shards:6}  {label:27}", *(f"{value:14.2f}" for value in values), flush=True)
+        for label, values in rows_of(Nodes(generator, nodes, shards)):
+            print(f"{len(nodes):5} {shards:6}  {label:27}", *(f"{value:14.2f}" for value in values), flush=True)
     finally:
-        bench.close()
+        generator.kill_all()
         for node in nodes:
             node.remove()
 
@@ -142,15 +140,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="dev bench shards", description=__doc__)
     parser.add_argument("--shards", type=int, nargs="+", default=[2, 8, 32])
     parser.add_argument("--nodes", type=int, nargs="+", choices=[1, 3], default=[1, 3])
-    parser.add_argument("--load", default=str(ROOT / "build/bench/ottla_load"), help="the load generator")
+    parser.add_argument("--load", default=str(ROOT / "build/release/ottla_load"), help="the load generator")
     parser.add_argument("--directory", default=str(ROOT / "build"), help="where the brokers' data goes")
     options = parser.parse_args()
-    programs = {"ottla": os.path.abspath(os.environ.get("OTTLA", ROOT / "build/bench/ottla")), "load": options.load}
+    network.enter()
+    programs = {"ottla": os.path.abspath(os.environ.get("OTTLA", ROOT / "build/release/ottla"))}
     print(f"nodes shards  {'per request':27}", *(f"{name:>14}" for name in (*COLUMNS, "connections")))
     with tempfile.TemporaryDirectory(prefix="shards-", dir=os.path.abspath(options.directory)) as parent:
         for node_count in options.nodes:
             for shards in options.shards:
-                run(measures.Bench(programs, parent, False, 0), node_count, shards)
+                run(Generator(options.load), brokers.nodes_of("ottla", [parent] * node_count, programs), shards)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import sys
 from groups import usage
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support/kafka"))
+import network  # noqa: E402
 from fixtures import Topic  # noqa: E402
 from harness import Broker  # noqa: E402
 from session import Session  # noqa: E402
@@ -48,6 +49,7 @@ def measure(count: int) -> None:
 
 
 if __name__ == "__main__":
+    network.enter()
     resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
     for groups in (100, 1000):
         measure(groups)

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // A backlog of a given size: `fill` writes it, and `consume` reads it.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <functional>
 
@@ -17,13 +15,10 @@ namespace {
 
 constexpr Duration kBacklogTimeout = std::chrono::seconds(60);
 
-Buffer numbered_batch(Codecs& codecs, const Load& load, int64_t first, int64_t end, WallTime now) {
+Buffer filler_batch(Codecs& codecs, const Load& load, int64_t records, WallTime now) {
     const std::string value(static_cast<size_t>(load.record_bytes), 'v');
     BatchBuilder builder(codecs, {});
-    for (int64_t number = first; number < end; ++number) {
-        const std::string key = load.keys > 0 ? fmt::format("key-{:012}", number % load.keys) : "";
-        builder.append(now, key.empty() ? OptionalBytes() : as_bytes(key), as_bytes(value));
-    }
+    for (int64_t i = 0; i < records; ++i) builder.append(now, std::nullopt, as_bytes(value));
     return *builder.finish();
 }
 
@@ -36,7 +31,7 @@ Task<Status> fill(Bench& bench, client::Connection& connection, int32_t number) 
         if (!bench.goes_on(connection))
             co_return fail(ErrorCode::request_timed_out, "--records were not written in --seconds");
         const int64_t end = std::min((at + 1) * each, load.records);
-        const Buffer batch = numbered_batch(codecs, load, at * each, end, runtime.wall_time());
+        const Buffer batch = filler_batch(codecs, load, end - at * each, runtime.wall_time());
         const auto partition = static_cast<int32_t>(at % load.partitions);
         protocol::ProduceRequest request;
         request.acks = -1;

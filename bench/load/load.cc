@@ -20,7 +20,7 @@ constexpr std::string_view kUsage =
     " [--partitions N] [--request-partitions N] [--batch-bytes N] [--record-bytes N] "
     "[--connections N]"
     " [--in-flight N] [--rate N] [--warmup N] [--seconds N] [--patience N] [--acks -1|0|1]"
-    " [--fetch-bytes N] [--once] [--behind RECORDS] [--records N] [--keys N] [--client-id ID]"
+    " [--fetch-bytes N] [--once] [--records N] [--client-id ID]"
     " [--pace N] [--spread] [--announce]"
     " [--idempotent] [--replicas 1,2,3] [--config KEY=VALUE]... [--pid PID]... [--output "
     "table|json]";
@@ -114,9 +114,7 @@ Result<Load> read_arguments(app::Arguments& arguments) {
     TRY_STATUS(take("--seconds", 1, load.seconds));
     TRY_STATUS(take("--patience", 1, load.patience));
     TRY_STATUS(take("--fetch-bytes", 1, load.fetch_bytes));
-    TRY_STATUS(take("--behind", 1, load.behind));
     TRY_STATUS(take("--records", 1, load.records));
-    TRY_STATUS(take("--keys", 1, load.keys));
     TRY_STATUS(take("--acks", -1, load.acks));
     TRY_STATUS(read_pids(arguments, load));
     TRY_STATUS(read_replicas(arguments, load));

@@ -33,10 +33,8 @@ struct Load {
     bool announces = false;  ///< a space is printed when the warm-up ends
     int64_t patience = 60;
     int64_t fetch_bytes = int64_t{1024} * 1024;  ///< of a partition in one answer
-    bool once = false;   ///< a loop of `fetch` ends where its partition does, the run with the last
-    int64_t behind = 0;  ///< records that `fetch` stays behind the log end; 0: from the beginning
+    bool once = false;  ///< a loop of `fetch` ends where its partition does, the run with the last
     int64_t records = 0;  ///< that `fill` writes, or after which `consume` ends
-    int64_t keys = 0;     ///< that `fill` goes through in a cycle; 0: records have no key
     int16_t acks = -1;
     bool idempotent = false;    ///< each loop of `produce` is a producer with sequences
     std::vector<int64_t> pids;  ///< of the brokers whose CPU time counts

@@ -35,26 +35,6 @@ int16_t error_of(const Result<protocol::ProduceResponse>& answer) {
     return 0;
 }
 
-/// Returns the offset to fetch next, once it is more than --behind records before the log end, or
-/// the run is over. Without a `position` yet, the consumer starts that far behind.
-Task<Result<int64_t>> wait_for_lag(Bench& bench,
-                                   client::Connection& connection,
-                                   int32_t partition,
-                                   std::optional<int64_t> position) {
-    constexpr Duration kPollInterval = std::chrono::milliseconds(20);
-    Runtime& runtime = bench.ports.runtime;
-    while (bench.goes_on(connection)) {
-        CO_TRY(const auto ends,
-               co_await ends_of(connection, bench.load, runtime.now() + kAnswerLimit));
-        const int64_t target = ends[static_cast<size_t>(partition)] - bench.load.behind;
-        if (target < 0) co_return fail(ErrorCode::invalid_argument, "--behind exceeds the log");
-        if (!position) position = target;
-        if (*position < target) break;
-        (void)co_await runtime.sleep_for(kPollInterval);
-    }
-    co_return position.value_or(0);
-}
-
 }  // namespace
 
 std::unexpected<Error> partition_error(std::string_view what,
@@ -213,15 +193,7 @@ Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t parti
     Runtime& runtime = bench.ports.runtime;
     int64_t offset = 0;
     int64_t known_end = 0;
-    for (bool is_first = true; bench.goes_on(connection); is_first = false) {
-        if (bench.load.behind > 0) {
-            const std::optional<int64_t> position = is_first ? std::nullopt : std::optional(offset);
-            const auto next = co_await wait_for_lag(bench, connection,
-                                                    partition % bench.load.partitions, position);
-            if (!next) co_return app::complain(next.error());
-            if (!bench.goes_on(connection)) break;
-            offset = *next;
-        }
+    while (bench.goes_on(connection)) {
         protocol::FetchRequest request;
         // It waits for remote records, but starts again at the end of a partition.
         request.max_wait_ms = offset < known_end ? 500 : 0;

@@ -3,7 +3,6 @@
 import os
 import pathlib
 import shutil
-import signal
 import socket
 import subprocess
 import tempfile
@@ -11,7 +10,6 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 KAFKA = str(ROOT / "tests/support/kafka/kafka.sh")
-STOP_LIMIT_SECONDS = 60
 # As Apache Kafka's own start script runs a broker.
 KAFKA_JAVA = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
               "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-Djava.awt.headless=true"]
@@ -20,8 +18,7 @@ KAFKA_JAVA = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMill
 NODES = (1, 2, 3)
 # Of every node; what is acknowledged has reached all three.
 SHARED = {"process.roles": "broker,controller", "controller.listener.names": "CONTROLLER",
-          "inter.broker.listener.name": "PLAINTEXT", "offsets.topic.replication.factor": 3,
-          "log.retention.check.interval.ms": 2000}
+          "inter.broker.listener.name": "PLAINTEXT", "offsets.topic.replication.factor": 3}
 CLUSTER_ID = "0tt1aBench0f3N0desAAAA"
 
 
@@ -45,13 +42,16 @@ class Broker:
         self.directory = tempfile.mkdtemp(prefix=f"{self.name}-", dir=parent)
         self.port = two_free_ports()
         self.address = f"127.0.0.1:{self.port}"
+        self.overrides = []
         self.process = None
 
-    def start(self, wrap=list):
-        """`wrap` makes the command that is run of the broker's own."""
+    def prepare(self):
+        """Nothing for Ottla: an empty directory formats itself, and that is part of what `start` costs."""
+
+    def start(self):
         with open(os.path.join(self.directory, "broker.log"), "ab") as log:
             began = time.monotonic_ns()
-            self.process = subprocess.Popen(wrap(self.command()), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             cwd=self.directory)
         return began
 
@@ -60,21 +60,10 @@ class Broker:
         return self.process.pid
 
     def kill(self):
-        self.end(signal.SIGKILL)
-
-    def stop(self):
-        self.end(signal.SIGTERM)
-
-    def end(self, how):
-        if self.process is None:
-            return
-        self.process.send_signal(how)
-        try:
-            self.process.wait(STOP_LIMIT_SECONDS)
-        except subprocess.TimeoutExpired:
+        if self.process is not None:
             self.process.kill()
             self.process.wait()
-        self.process = None
+            self.process = None
 
     def remove(self):
         self.kill()
@@ -89,9 +78,6 @@ class Ottla(Broker):
         self.programs = programs
         # The trash would keep the topics of earlier rounds, and fill the disk that both brokers share.
         self.overrides = ["ottla.trash.retention.ms=0", *overrides]
-
-    def prepare(self):
-        """Nothing: an empty directory formats itself, and that is part of what `start` costs."""
 
     def command(self):
         words = [self.programs["ottla"], "start"]
@@ -111,6 +97,8 @@ class Kafka(Broker):
         """Formatting is a step of its own, before the clock runs."""
         subprocess.run([KAFKA, "format", self.directory, str(self.port)], check=True, stdin=subprocess.DEVNULL,
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with open(f"{self.directory}/kafka.properties", "a", encoding="utf-8") as properties:
+            properties.writelines(f"{pair}\n" for pair in self.overrides)
 
     def command(self):
         logging = [f"-Dlog4j2.configurationFile={ROOT}/tests/support/kafka/log4j2.properties", "-Dlog4j2.disable.jmx=true"]
@@ -147,32 +135,19 @@ class OttlaMember(Member, Ottla):
 class KafkaMember(Member, Kafka):
     def prepare(self):
         properties = pathlib.Path(self.directory, "kafka.properties")
-        properties.write_text("".join(f"{name}={value}\n" for name, value in self.settings().items()), encoding="utf-8")
+        pairs = [*(f"{name}={value}" for name, value in self.settings().items()), *self.overrides]
+        properties.write_text("".join(f"{pair}\n" for pair in pairs), encoding="utf-8")
         subprocess.run([KAFKA, "run", "kafka.tools.StorageTool", "format", "-c", str(properties), "-t", CLUSTER_ID],
                        check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
-class Cluster:
-    """Three processes of one system. `more` is for each of them: Ottla's overrides."""
-
-    def __init__(self, system, parent, programs, *more):
-        member = {"ottla": OttlaMember, "kafka": KafkaMember}[system]
-        self.nodes = [member(parent, programs, *more) for _ in NODES]
-        voters = ",".join(f"{number}@127.0.0.1:{node.port + 1}" for number, node in zip(NODES, self.nodes))
-        for number, node in zip(NODES, self.nodes):
-            node.join(number, voters)
-            node.prepare()
-
-    def start(self):
-        for node in self.nodes:
-            node.start()
-
-    def remove(self):
-        for node in self.nodes:
-            node.remove()
-
-
-def make(system, parent, programs):
-    broker = {"ottla": Ottla, "kafka": Kafka}[system](parent, programs)
-    broker.prepare()
-    return broker
+def nodes_of(system, parents, programs):
+    """A node in each of one or three folders, neither prepared nor started."""
+    alone, member = {"ottla": (Ottla, OttlaMember), "kafka": (Kafka, KafkaMember)}[system]
+    if len(parents) == 1:
+        return [alone(parents[0], programs)]
+    nodes = [member(parent, programs) for parent in parents]
+    voters = ",".join(f"{number}@127.0.0.1:{node.port + 1}" for number, node in zip(NODES, nodes))
+    for number, node in zip(NODES, nodes):
+        node.join(number, voters)
+    return nodes

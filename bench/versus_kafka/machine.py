@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the figures were taken on, and the memory and CPU of a process, read from /proc."""
 import contextlib
-import datetime
 import os
 import pathlib
 import platform
 import re
-import resource
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -25,22 +23,18 @@ def output_of(*words):
     return done.stdout.strip()
 
 
-def facts(directory, kafka_jars):
-    """What a reader needs to compare: the machine, both programs, and how busy it was before we began."""
-    versions = sorted(name for name in os.listdir(kafka_jars) if re.match(r"kafka_2\.\d+-", name)) if kafka_jars else []
-    changes = output_of("git", "-C", str(ROOT), "status", "--porcelain", "--untracked-files=no")
+def facts(directory, kafka_jars, program):
+    """What a reader needs to compare: the machine and both programs."""
     return {
-        "date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%d %H:%M UTC"),
-        "cpu": first_match(r"^model name\s*:\s*(.*)$", "/proc/cpuinfo"),
+        "cpu": first_match(r"^model name\s*:\s*(.*)$", "/proc/cpuinfo") or platform.machine(),
         "cpus": len(os.sched_getaffinity(0)),
         "memory_gib": round(int(first_match(r"^MemTotal:\s*(\d+)", "/proc/meminfo")) / 1024 / 1024, 1),
-        "kernel": platform.release(),
+        "kernel": ".".join(platform.release().split(".")[:2]),
         "system": first_match(r'^PRETTY_NAME="?([^"\n]*)', "/etc/os-release"),
         "file_system": output_of("df", "--output=fstype", directory).split("\n")[-1],
-        "java": output_of("java", "-version").split("\n")[0] if kafka_jars else "",
-        "kafka": versions[0].rsplit("-", 1)[1][:-len(".jar")] if versions else "",
-        "ottla": output_of("git", "-C", str(ROOT), "rev-parse", "--short", "HEAD") + ("+changes" if changes else ""),
-        "load_before": os.getloadavg()[0],
+        "java": re.search(r'version "(\d+)', output_of("java", "-version"))[1],
+        "kafka": next(pathlib.Path(kafka_jars).glob("kafka_2.*.jar")).stem.rsplit("-", 1)[1],
+        "ottla": output_of(program, "version").capitalize(),
     }
 
 
@@ -58,12 +52,6 @@ def busy_seconds():
     with open("/proc/stat", encoding="ascii") as stat:
         words = [int(word) for word in stat.readline().split()[1:]]
     return (sum(words[:3]) + words[5] + words[6]) / os.sysconf("SC_CLK_TCK")
-
-
-def children_seconds():
-    """The CPU time of the child processes that have ended."""
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
 
 
 def memory_mib(pid):

@@ -33,13 +33,6 @@ def segments(*folders: str) -> list[pathlib.Path]:
     return sorted(path for path in found if not path.parent.name.startswith("__"))
 
 
-def evict(*folders: str) -> None:
-    for path in segments(*folders):
-        with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
-            os.fdatasync(file.fileno())
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-
-
 class LockedSegments:
     """Keeps the cached pieces of segments in memory until `close`, up to half of the memory. It reads nothing, so a
     broker that bypasses the page cache gains nothing."""
@@ -75,48 +68,56 @@ class LockedSegments:
 
 
 class RecycledPages:
-    """Holds memory that is in use, and frees it as fast as the page cache grows. The kernel hands out the pages that
-    were freed last, so the cache gets those, as it gets reclaimed pages on a server whose memory is full."""
+    """Holds memory, frees it as fast as other uses of memory grow, and takes it back as soon as they shrink. The kernel
+    hands out the pages that were freed last, so the page cache gets those, as it gets reclaimed pages on a server
+    whose memory is full. They are never free for long enough to go back to the host."""
 
     LEAD_BYTES = 64 * 2**20
     INTERVAL_SECONDS = 0.02
 
     def __init__(self, gibibytes: float) -> None:
-        self.size = int(min(gibibytes * 2**30, meminfo("MemAvailable") / 3)) // PIECE * PIECE
-        self.memory: mmap.mmap | None = None
-        self.stopped = threading.Event()
-        self.thread: threading.Thread | None = None
+        self.size = int(min(gibibytes * 2**30, meminfo("MemAvailable") * 0.4)) // PIECE * PIECE
+        self.memory = mmap.mmap(-1, self.size + PIECE, flags=mmap.MAP_PRIVATE)
+        with contextlib.suppress(OSError):
+            self.memory.madvise(mmap.MADV_HUGEPAGE)
+        # It keeps the sum of all uses, with what it holds, at the target.
+        self.held = self.target = 0
+        self.lock, self.stopped = threading.Lock(), threading.Event()
+        self.thread = threading.Thread(target=self.follow, daemon=True)
+        if self.size > 0:
+            self.thread.start()
+
+    @staticmethod
+    def used() -> int:
+        return meminfo("Cached") + meminfo("AnonPages")
+
+    def hold(self, size: int) -> None:
+        if size < self.held:
+            self.memory.madvise(mmap.MADV_DONTNEED, size, self.held - size)
+        for start in range(self.held, size, PIECE):
+            self.memory[start : start + PIECE : mmap.PAGESIZE] = b"x" * (PIECE // mmap.PAGESIZE)
+        self.held = size
 
     def refill(self) -> None:
-        """Call it before a timed step."""
-        self.stop()
-        if self.size == 0:
-            return
-        if self.memory is None:
-            self.memory = mmap.mmap(-1, self.size, flags=mmap.MAP_PRIVATE)
-            with contextlib.suppress(OSError):
-                self.memory.madvise(mmap.MADV_HUGEPAGE)
-        self.memory[:: mmap.PAGESIZE] = b"x" * (self.size // mmap.PAGESIZE)
-        self.stopped.clear()
-        self.thread = threading.Thread(target=self.release, args=(self.memory, meminfo("Cached")), daemon=True)
-        self.thread.start()
+        """Holds all of its size again, after other uses have grown for good."""
+        with self.lock:
+            self.hold(self.size)
+            self.target = self.used() - self.LEAD_BYTES
 
-    def release(self, memory: mmap.mmap, cached_before: int) -> None:
-        freed = 0
-        while freed < self.size and not self.stopped.wait(self.INTERVAL_SECONDS):
-            due = min(meminfo("Cached") - cached_before + self.LEAD_BYTES, self.size) // PIECE * PIECE
-            if due > freed:
-                memory.madvise(mmap.MADV_DONTNEED, freed, due - freed)
-                freed = due
+    def adjust(self) -> None:
+        with self.lock:
+            others = self.used() - self.held
+            self.target = min(self.target, others + self.size)  # It cannot take back more than its size.
+            wanted = max(0, self.target - others) // PIECE * PIECE
+            if not self.held <= wanted <= self.held + self.LEAD_BYTES:
+                self.hold(wanted)
 
-    def stop(self) -> None:
-        if self.thread is not None:
-            self.stopped.set()
-            self.thread.join()
-            self.thread = None
+    def follow(self) -> None:
+        while not self.stopped.wait(self.INTERVAL_SECONDS):
+            self.adjust()
 
     def close(self) -> None:
-        self.stop()
-        if self.memory is not None:
-            self.memory.close()
-            self.memory = None
+        self.stopped.set()
+        if self.size > 0:
+            self.thread.join()
+        self.memory.close()

@@ -1,113 +1,167 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Apache Kafka and Ottla in turn under the same client, in one run: `./dev bench versus-kafka --help`."""
+"""The rows of docs/BENCHMARKS.md: Ottla and Apache Kafka in turn, under the same clients. OTTLA names another program.
+
+Each row is saved when it ends, and the same command resumes with the rows that are missing. A failed row does not stop
+the others. All rows take about 25 minutes, and need root, 20 GiB of memory and 20 GB on the disk of TMPDIR.
+"""
+
 import argparse
-import functools
+import contextlib
+import hashlib
+import itertools
 import json
 import os
 import pathlib
-import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 
-import baseline
-import brokers
-import bulk
-import compaction
-import machine
-import measures
-import report
-import schedule
-import tmpfs
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FOLDERS = ("bench", "bench/volume", "tests/integration", "tests/suites/cluster", "tests/support/kafka")
+sys.path += [str(ROOT / folder) for folder in FOLDERS]
+os.environ.setdefault("OTTLA", str(ROOT / "build/release/ottla"))
 
-sys.path.insert(0, str(machine.ROOT / "bench"))
-import plot
+import brokers  # noqa: E402
+import java_tools  # noqa: E402
+import machine  # noqa: E402
+import network  # noqa: E402
+import page_cache  # noqa: E402
+import publish  # noqa: E402
+import volume  # noqa: E402
+from load_generator import Generator  # noqa: E402
+from results import Results  # noqa: E402
+from rows import ROWS  # noqa: E402
+from schedule import Contestant, Row, Site, run_row, say  # noqa: E402
+from stage import DEFAULT_SECONDS, KAFKA, OTTLA, Bench, Stage  # noqa: E402
 
-MEASURES = measures.MEASURES | bulk.MEASURES | compaction.MEASURES
-
-
-def arguments():
-    parser = argparse.ArgumentParser(prog="dev bench versus-kafka", description=__doc__)
-    parser.add_argument("--rounds", type=int, help="rounds, default 5 (with --quick 2)")
-    parser.add_argument("--only", action="append", choices=list(MEASURES), metavar="NAME",
-                        help="only this measure, repeatable: " + ", ".join(MEASURES))
-    parser.add_argument("--quick", action="store_true", help="short rounds, to see that everything works")
-    parser.add_argument("--system", choices=["ottla", "kafka", "disk"],
-                        help="only this contestant, without ratios; disk is the synced writes alone")
-    parser.add_argument("--output", choices=["table", "json"], default="table")
-    parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
-    parser.add_argument("--touch-gib", type=float, default=3, help="memory that is recycled to the page cache in a timed step")
-    parser.add_argument("--programs", type=os.path.abspath, default=str(machine.ROOT / "build/bench"),
-                        help="where ottla and ottla_load are")
-    parser.add_argument("--baseline", type=pathlib.Path, default=machine.ROOT / "bench/baseline.json", metavar="FILE",
-                        help="the stored ratios that this run is compared with (default bench/baseline.json)")
-    parser.add_argument("--save-baseline", action="store_true", help="store this run's ratios in that file")
-    parser.add_argument("--plot", type=pathlib.Path, metavar="FILE", help="draw this run as the README's plot (SVG)")
-    return parser.parse_args()
+QUICK_SCALE = 0.03
 
 
-def programs_of(options):
-    found = {"ottla": os.path.join(options.programs, "ottla"), "load": os.path.join(options.programs, "ottla_load"),
-             "jars": ""}
-    if options.system in (None, "kafka"):
-        subprocess.run([brokers.KAFKA, "install"], check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
-        found["jars"] = subprocess.run([brokers.KAFKA, "jars"], check=True, stdout=subprocess.PIPE,
-                                       text=True).stdout.strip()
-    return found
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise ValueError(text)
+    return int(text)
 
 
-def plotted(rows):
-    """Those of the plot's rows that both brokers ran."""
-    found = {(row["measure"], row["metric"], row["contestant"]): row for row in rows}
-    results = []
-    for name, (key, _) in plot.PLOTTED.items():
-        pair = [found.get((*key, system)) for system in ("ottla", "kafka")]
-        if all(pair):
-            results.append(plot.Result(name, pair[0]["unit"], *(report.number(row[row["compared"]]) for row in pair)))
-    return results
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="./dev bench versus-kafka", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
+        epilog="rows:\n" + "\n".join(f"  {row.name:14}{row.measure.__doc__}" for row in ROWS))
+    add = parser.add_argument
+    add("--publish", action="store_true", help="write the tables, the plot and bench/baseline.json")
+    add("--only", action="append", choices=[row.name for row in ROWS], metavar="ROW",
+        help="run this row, even if it is saved; repeatable")
+    add("--fresh", action="store_true", help="forget the saved rows")
+    add("--compare", type=os.path.abspath, metavar="PROGRAM", help="another Ottla that runs the same rounds")
+    add("--without-kafka", action="store_true")
+    add("--override", action="append", default=[], metavar="KEY=VALUE", help="a setting for Ottla; repeatable")
+    add("--rounds", type=positive, default=3, help="default %(default)s")
+    add("--seconds", type=positive, default=DEFAULT_SECONDS,
+        help="of a timed step; warm-ups and amounts grow with it (default %(default)s)")
+    add("--quick", action="store_true", help="one tiny round, only to see that the rows work")
+    add("--touch-gib", type=int, choices=range(65), default=8, metavar="N",
+        help="memory that is recycled to the page cache (default %(default)s)")
+    add("--build", type=pathlib.Path, default=ROOT / "build/release", metavar="DIR",
+        help="where ottla_load, ottla_volume and tests/ottla_unit are, if they are built already")
+    given = parser.parse_args()
+    if given.publish and (given.quick or given.override or given.without_kafka):
+        parser.error("--publish cannot be combined with --quick, --override or --without-kafka")
+    if given.quick:
+        given.rounds, given.seconds, given.touch_gib, given.fresh = 1, 1, 0, True
+    given.programs = {OTTLA: os.path.abspath(os.environ["OTTLA"])}
+    given.programs |= {given.compare: given.compare} if given.compare else {}
+    given.systems = [*([] if given.without_kafka else [KAFKA]), *given.programs]
+    for program in (*given.programs.values(), given.build / "ottla_load"):
+        if not os.path.isfile(program) or not os.access(program, os.X_OK):
+            parser.error(f"{program} is not a program")
+    if machine.output_of("stat", "--file-system", "--format=%T", tempfile.gettempdir()) == "tmpfs":
+        parser.error(f"{tempfile.gettempdir()} is in memory: set TMPDIR to a directory on a disk")
+    return given
 
 
-def main():
-    options = arguments()
-    programs = programs_of(options)
-    chosen = {}
-    for name in options.only or MEASURES:
-        wanted = options.system or ""
-        chosen[name] = [one for one in MEASURES[name][1] if one.startswith(wanted)]
-        if tmpfs.NAME in chosen[name] and not tmpfs.is_available():
-            schedule.say(f"{name} {tmpfs.NAME} is left out: {tmpfs.ROOT} needs {tmpfs.NEEDED_BYTES >> 30} GiB free")
-            chosen[name].remove(tmpfs.NAME)
-    parent = tempfile.mkdtemp(prefix="versus-", dir=options.directory)
-    bench = measures.Bench(programs, parent, options.quick, options.touch_gib)
-    about = machine.facts(parent, programs["jars"])
-    rounds = [{} for _ in range(options.rounds or (2 if options.quick else 5))]
-    failures = []
-    try:
-        for name, contestants in chosen.items():
-            measure = functools.partial(MEASURES[name][0], bench)
-            schedule.run_measure(name, measure, contestants, rounds, failures)
-    except KeyboardInterrupt:
-        failures.append("interrupted: the figures are from the rounds so far")
-    finally:
-        bench.close()
-        shutil.rmtree(parent, ignore_errors=True)
-    rows = report.summarize(rounds, chosen)
-    about["load_after"] = os.getloadavg()[0]
-    changes = baseline.changes(options.baseline, rows)
-    if options.output == "json":
-        print(json.dumps({"machine": about, "rounds": rounds, "summary": rows, "changes": changes}, indent=1))
-    else:
-        print("\n".join(f"{key}: {value}" for key, value in about.items()))
-        print(report.table(rows))
-        if options.baseline.exists() and not options.system:
-            print(f"Against {options.baseline}:", *(changes or ["no ratio has changed beyond the noise"]), sep="\n  ")
-    if options.save_baseline:
-        baseline.save(options.baseline, rows)
-    if options.plot:
-        options.plot.write_text(plot.draw(plotted(rows)) + "\n", encoding="utf-8")
-    for failure in failures:
-        schedule.say(failure)
-    return 1 if failures else 0
+def saved_results(given: argparse.Namespace, jars: str) -> tuple[pathlib.Path, Results]:
+    """Each program, machine and scale has a file of its own, so a resumed run mixes none of them."""
+    facts = machine.facts(tempfile.gettempdir(), jars, given.programs[OTTLA]) | {"seconds": given.seconds}
+    digest = hashlib.sha256(pathlib.Path(given.programs[OTTLA]).read_bytes())
+    digest.update(json.dumps([facts, given.override, given.quick]).encode())
+    path = ROOT / f"build/versus-kafka/{digest.hexdigest()[:12]}.json"
+    path.parent.mkdir(parents=True, exist_ok=True)
+    return path, Results.load(path) if path.exists() and not given.fresh else Results(facts, {})
+
+
+def lacks(results: Results, row: Row, systems: list[str]) -> list[str]:
+    return [system for system in systems if row.runs_on(system) and system not in results.rows.get(row.name, {})]
+
+
+def exit_on_signals() -> None:
+    """A signal unwinds the run, so that it removes its brokers. Further signals cannot interrupt that."""
+    signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+    def interrupt(number: int, _frame: object) -> None:
+        for one in signals:
+            signal.signal(one, lambda *_: None)
+        sys.exit(128 + number)
+
+    for one in signals:
+        signal.signal(one, interrupt)
+
+
+def contestants_on(site: Site, bench: Bench, systems: list[str], stack: contextlib.ExitStack) -> list[Contestant]:
+    if site.has_volumes:
+        bench.volumes = stack.enter_context(volume.volumes(str(bench.build / "ottla_volume"), len(brokers.NODES)))
+    return [stack.enter_context(contextlib.closing(Contestant(Stage(bench, one), site))) for one in systems]
+
+
+def run_rows(rows: list[Row], bench: Bench, given: argparse.Namespace, results: Results, path: pathlib.Path) -> bool:
+    """Returns whether none has failed."""
+    began, has_failed = time.monotonic(), False
+    for site, series in itertools.groupby(rows, lambda row: row.site):
+        with contextlib.ExitStack() as stack:
+            try:
+                contestants = contestants_on(site, bench, given.systems, stack)
+            except (OSError, subprocess.SubprocessError) as problem:
+                say(f"FAILED: the model of a volume needs root, FUSE and loop devices: {problem}")
+                has_failed = True
+                continue
+            for row in series:
+                say(f"{row.name}, after {(time.monotonic() - began) / 60:.1f} minutes")
+                bench.pages.refill()
+                found = run_row(row, contestants, given.rounds)
+                is_whole = len(found) == sum(map(row.runs_on, given.systems))
+                has_failed |= not is_whole
+                if is_whole or lacks(results, row, given.systems):
+                    results.rows[row.name] = found
+                    results.save(path)
+    say(f"done after {(time.monotonic() - began) / 60:.1f} minutes")
+    return not has_failed
+
+
+def main() -> int:
+    given = parse_arguments()
+    jars = subprocess.check_output([brokers.KAFKA, "jars"], text=True).strip()
+    path, results = saved_results(given, jars)
+    rows = [row for row in ROWS if (row.name in given.only if given.only else lacks(results, row, given.systems))]
+    if os.geteuid() != 0:
+        for row in [row for row in rows if row.site.has_volumes or row.needs_namespace]:
+            say(f"{row.name} is left out, because it needs root")
+            rows.remove(row)
+    network.enter(always=any(row.needs_namespace for row in rows))
+    exit_on_signals()
+    say(f"the rows are saved in {path}")
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="ottla-bench-")))
+        pages = stack.enter_context(contextlib.closing(page_cache.RecycledPages(given.touch_gib)))
+        stack.callback(java_tools.stop)
+        scale = QUICK_SCALE if given.quick else given.seconds / DEFAULT_SECONDS
+        bench = Bench(given.programs, given.build.resolve(), folder, jars, given.seconds, scale, given.override,
+                      Generator(str(given.build.resolve() / "ottla_load")), pages)
+        is_good = run_rows(rows, bench, given, results, path)
+    print(publish.report(results, given.compare))
+    if given.publish:
+        is_good &= publish.write(results)
+    return 0 if is_good else 1
 
 
 if __name__ == "__main__":

@@ -1,79 +1,136 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The order in which the contestants of one measure are warmed up and timed, and what follows from a failure."""
+"""The order in which the systems are started, warmed up and timed, and what follows from a failure."""
 
 import contextlib
-import subprocess
+import dataclasses
 import sys
-from collections.abc import Callable
+import time
+import traceback
+from collections.abc import Callable, Iterator, Sequence
 
-import measures
-import report
+from load_generator import Failed, Figures
+from stage import KAFKA, OTTLA, Stage, Step
 
-Metrics = dict[str, float]
-Steps = dict[measures.Phase, Callable[[], Metrics]]
-Measure = Callable[[str], contextlib.AbstractContextManager[Steps]]
-# {measure: {contestant: metrics}}
-Round = dict[str, dict[str, Metrics]]
+# A JVM is warm when it spends less than this share of its CPU time on compiling.
+WARM_SHARE = 0.05
+MAX_FAILED_STARTS = 2
 
-FAILURES = (measures.Failed, OSError, subprocess.SubprocessError)
+
+@dataclasses.dataclass(frozen=True)
+class Site:
+    """`start` runs the nodes on which a series of rows is timed."""
+
+    start: Callable[[Stage], contextlib.AbstractContextManager[None]]
+    has_volumes: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    """`measure` prepares one system, and gives the step that times a round. Kafka first gets up to `warmup_steps` of
+    them untimed. `has_other` says whether the program of --compare runs the row."""
+
+    name: str
+    site: Site
+    measure: Callable[[Stage], contextlib.AbstractContextManager[Step]]
+    warmup_steps: int = 1
+    max_rounds: int = sys.maxsize
+    max_kafka_rounds: int = sys.maxsize
+    has_kafka: bool = True
+    has_other: bool = True
+    needs_namespace: bool = False
+
+    def runs_on(self, system: str) -> bool:
+        return system == OTTLA or (self.has_kafka if system == KAFKA else self.has_other)
 
 
 def say(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
+def warm_up(stage: Stage, step: Step, steps: int) -> None:
+    """Repeats `step` until the nodes are warm, at most `steps` times at the default scale."""
+    if steps == 0:
+        return
+    began, share = time.monotonic(), 1.0
+    for _ in range(max(1, round(steps * stage.bench.scale))):
+        meter = stage.meter()
+        step()
+        if (share := meter.compiling_share()) < WARM_SHARE:
+            break
+    say(f"  {stage.system}: warm-up of {time.monotonic() - began:.0f} s, at last {share:.0%} of it compiling")
+
+
 class Contestant:
-    """After a failed step it warms up again before its next one. After a failed warm-up it has no more steps."""
+    """One system on a site. Its nodes start with its first row, and again after a row in which one has exited."""
 
-    def __init__(self, name: str, measure: Measure, note_failure: Callable[[str], None]) -> None:
-        self.name = name
-        self.measure = measure
-        self.note_failure = note_failure
+    def __init__(self, stage: Stage, site: Site) -> None:
+        self.stage, self.site = stage, site
+        self.nodes: contextlib.ExitStack | None = None
+        self.failed_starts = 0
         self.resources = contextlib.ExitStack()
-        self.steps: Steps = {}
-        self.is_warm = False
+        self.step: Step | None = None
+        self.rounds: list[Figures] = []
 
-    def warm_up(self) -> None:
+    @contextlib.contextmanager
+    def surviving(self) -> Iterator[None]:
+        """After any failure, this system has no result for the row."""
         try:
-            self.steps = self.resources.enter_context(self.measure(self.name))
-            self.is_warm = True
-        except FAILURES as problem:
-            self.note_failure(f"{self.name} FAILED in its warm-up and runs no more rounds: {problem}")
-            self.steps = {}
+            yield
+        except Exception as problem:
+            why = str(problem) if isinstance(problem, Failed) else traceback.format_exc()
+            say(f"  {self.stage.system} FAILED: {why}{self.stage.last_words()}")
+            self.step, self.rounds = None, []
 
-    def time(self, phase: measures.Phase, number: int) -> Metrics:
-        if phase in self.steps and not self.is_warm:
-            self.warm_up()
-        if phase not in self.steps:
-            return {}
-        try:
-            return self.steps[phase]()
-        except FAILURES as problem:
-            self.note_failure(f"{self.name} FAILED in round {number}: {problem}")
+    def start(self) -> None:
+        if self.failed_starts == MAX_FAILED_STARTS:
+            raise Failed("its nodes did not start for earlier rows")
+        self.failed_starts += 1
+        nodes = contextlib.ExitStack()
+        nodes.enter_context(self.site.start(self.stage))
+        self.nodes, self.failed_starts = nodes, 0
+
+    def begin(self, row: Row) -> None:
+        self.rounds = []
+        with self.surviving():
+            if self.nodes is None:
+                self.start()
+            self.step = self.resources.enter_context(row.measure(self.stage))
+            if self.stage.system == KAFKA:
+                warm_up(self.stage, self.step, row.warmup_steps)
+
+    def time_round(self, row: Row) -> None:
+        if self.step is None or (self.stage.system == KAFKA and len(self.rounds) == row.max_kafka_rounds):
+            return
+        with self.surviving():
+            began = time.monotonic()
+            meter = self.stage.meter() if self.stage.system == KAFKA and row.warmup_steps else None
+            self.rounds.append(self.step() | ({"compiling": meter.compiling_share()} if meter else {}))
+            shown = ", ".join(f"{name} {value:.4g}" for name, value in self.rounds[-1].items())
+            say(f"  {self.stage.system}, round {len(self.rounds)} in {time.monotonic() - began:.1f} s: {shown}")
+
+    def end(self) -> None:
+        with self.surviving():
+            self.resources.close()
+        self.step = None
+        if self.stage.last_words():
+            self.rounds = []
             self.close()
-            return {}
 
     def close(self) -> None:
-        self.is_warm = False
-        self.resources.close()
+        nodes, self.nodes = self.nodes, None
+        with nodes or contextlib.nullcontext(), self.surviving():
+            self.resources.close()
 
 
-def run_measure(name: str, measure: Measure, names: list[str], rounds: list[Round], failures: list[str]) -> None:
-    """Adds the results to each of `rounds`, and a line to `failures` for each failure. The order of the contestants
-    changes from round to round."""
-
-    def note_failure(text: str) -> None:
-        failures.append(f"{name} {text}")
-        say(failures[-1])
-
-    with contextlib.ExitStack() as stack:
-        contestants = [stack.enter_context(contextlib.closing(Contestant(one, measure, note_failure))) for one in names]
-        for contestant in contestants:
-            contestant.warm_up()
-        for phase in measures.Phase:
-            for number, results in enumerate(rounds, 1):
-                for contestant in contestants if number % 2 == 1 else reversed(contestants):
-                    if found := contestant.time(phase, number):
-                        results.setdefault(name, {}).setdefault(contestant.name, {}).update(found)
-                        shown = ", ".join(f"{key} {report.number(value)}" for key, value in found.items())
-                        say(f"round {number} {name} {contestant.name}: {shown}")
+def run_row(row: Row, everyone: Sequence[Contestant], rounds: int) -> dict[str, list[Figures]]:
+    """The rounds of each system that finished all of them. Another system goes first in each round."""
+    contestants = [one for one in everyone if row.runs_on(one.stage.system)]
+    for contestant in contestants:
+        contestant.begin(row)
+    for number in range(min(rounds, row.max_rounds)):
+        first = number % len(contestants)
+        for contestant in contestants[first:] + contestants[:first]:
+            contestant.time_round(row)
+    for contestant in contestants:
+        contestant.end()
+    return {one.stage.system: one.rounds for one in contestants if one.rounds}

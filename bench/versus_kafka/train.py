@@ -15,64 +15,70 @@ import tarfile
 import tempfile
 from collections.abc import Callable
 
-import brokers
-import machine
-import measures
-import perf_tools
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/support/kafka"))
+
+import brokers  # noqa: E402
+import java_tools  # noqa: E402
+import machine  # noqa: E402
+from load_generator import Failed, Generator, replicas_from  # noqa: E402
+from payloads import json_payloads  # noqa: E402
 
 ARCHIVE = machine.ROOT / "cmake/pgo_profile.tar.xz"
 # Functions that ran less often are left out, and so are compiled as without a profile. That keeps the file small.
 MIN_COUNT = 3000
 # Three nodes serve far fewer requests than one, and their code should count as hot too.
 CLUSTER_WEIGHT = 10
-SECONDS = ("--warmup", 0, "--seconds", 2)
-SINGLE = ("--record-bytes", 100)
-MANY_PARTITIONS = ("--partitions", 500, "--request-partitions", 20, "--batch-bytes", 100, *SINGLE)
-SMALL_BATCHES = ("--partitions", 100, "--batch-bytes", 4096, "--connections", 8, "--in-flight", 8)
+SECONDS = "--warmup 0 --seconds 2"
+SINGLE = "--record-bytes 100"
+SMALL_BATCHES = "--partitions 100 --batch-bytes 4096 --connections 8 --in-flight 8"
 ONE_NODE_LOADS = [
-    ("produce", "large"),
-    ("fetch", "large"),
-    ("produce", "relaxed", "--config", f"flush.messages={2**63 - 1}"),
-    ("produce", "middle", *SMALL_BATCHES),
-    ("produce", "middle", *SMALL_BATCHES, "--idempotent"),
-    ("produce", "small", *MANY_PARTITIONS, "--connections", 8, "--in-flight", 4),
-    ("latency", "paced", "--rate", 5000, *SINGLE),
-    ("transact", "transactions", "--connections", 64, "--in-flight", 1, "--batch-bytes", 1000, *SINGLE),
-    ("produce", "queue", "--partitions", 1, "--batch-bytes", 16384, *SINGLE),
-    ("share", "queue", "--partitions", 1, "--connections", 4, "--in-flight", 1, "--once"),
+    "produce large",
+    "fetch large",
+    f"produce relaxed --config flush.messages={2**63 - 1}",
+    f"produce middle {SMALL_BATCHES}",
+    f"produce middle {SMALL_BATCHES} --idempotent",
+    f"produce small --partitions 500 --request-partitions 20 --batch-bytes 100 {SINGLE} --connections 8 --in-flight 4",
+    f"latency paced --rate 5000 {SINGLE}",
+    f"transact transactions --connections 64 --in-flight 1 --batch-bytes 1000 {SINGLE}",
+    f"produce queue --partitions 1 --batch-bytes 16384 {SINGLE}",
+    "share queue --partitions 1 --connections 4 --in-flight 1 --once",
 ]
+JAVA_RECORDS = 200_000
 
 
-def train_one_node(bench: measures.Bench, uses_io_uring: bool) -> list[int]:
+def train_one_node(generator: Generator, program: str, folder: str, uses_io_uring: bool) -> list[int]:
     """Returns the broker's process id."""
-    broker = brokers.Ottla(bench.parent, bench.programs, [f"ottla.io.uring.enable={str(uses_io_uring).lower()}"])
+    broker = brokers.Ottla(folder, {"ottla": program}, [f"ottla.io.uring.enable={str(uses_io_uring).lower()}"])
     try:
         broker.start()
-        bench.load(broker, "first", "first", "--partitions", 1)
+        generator.await_ready([broker])
         for load in ONE_NODE_LOADS:
-            bench.load(broker, *load, *SECONDS)
-        codec = "lz4" if uses_io_uring else "none"
-        bench.load(broker, "topic", "java")
-        perf_tools.produce_and_consume(broker, "java", codec, 200_000)
+            generator.run(broker, f"{load} {SECONDS}")
+        generator.run(broker, "topic java")
+        java_tools.produce(broker.address, "java", JAVA_RECORDS)
+        java_tools.consume(broker.address, "java", JAVA_RECORDS)
+        for codec in ("lz4", "snappy", "zstd", "gzip") if uses_io_uring else ():
+            java_tools.produce(broker.address, "java", JAVA_RECORDS, f"compression.type={codec}",
+                               payloads=json_payloads(pathlib.Path(folder)))
         return [broker.pid]
     finally:
         broker.remove()
 
 
-def train_three_nodes(bench: measures.Bench) -> list[int]:
+def train_three_nodes(generator: Generator, program: str, folder: str) -> list[int]:
     """Returns the brokers' process ids."""
-    cluster = brokers.Cluster("ottla", bench.parent, bench.programs)
+    nodes = brokers.nodes_of("ottla", [folder] * len(brokers.NODES), {"ottla": program})
     try:
-        cluster.start()
-        measures.on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)
-        large = ("--partitions", 3, "--connections", 1, "--in-flight", 4, "--seconds", 6)
-        measures.on_all(bench, cluster, "large", "produce", *large)
-        measures.on_all(bench, cluster, "middle", "produce", *SMALL_BATCHES, "--idempotent", *SECONDS)
-        paced = ("--replicas", measures.replicas_from(0), "--rate", 1000, *SINGLE, "--seconds", 10)
-        bench.load(cluster.nodes[0], "latency", "paced", *paced)
-        return [node.pid for node in cluster.nodes]
+        for node in nodes:
+            node.start()
+        generator.await_ready(nodes)
+        generator.run_on_each(nodes, "produce", "large", "--partitions 3 --connections 1 --in-flight 4 --seconds 6")
+        generator.run_on_each(nodes, "produce", "middle", f"{SMALL_BATCHES} --idempotent {SECONDS}")
+        generator.run(nodes[0], f"latency paced {replicas_from(0)} --rate 1000 {SINGLE} --seconds 10")
+        return [node.pid for node in nodes]
     finally:
-        cluster.remove()
+        for node in nodes:
+            node.remove()
 
 
 def without_rare_functions(profile: str) -> str:
@@ -104,26 +110,26 @@ def main() -> int:
     parser.add_argument("--profdata", required=True, help=argparse.SUPPRESS)
     options = parser.parse_args()
     subprocess.run([brokers.KAFKA, "install"], check=True, stdin=subprocess.DEVNULL)
-    programs = {"ottla": str(options.programs / "ottla"), "load": str(options.programs / "ottla_load")}
-    trainings: list[tuple[int, Callable[[measures.Bench], list[int]]]] = [
+    generator, program = Generator(str(options.programs / "ottla_load")), str(options.programs / "ottla")
+    trainings: list[tuple[int, Callable[[Generator, str, str], list[int]]]] = [
         (1, functools.partial(train_one_node, uses_io_uring=True)),
         (1, functools.partial(train_one_node, uses_io_uring=False)),
         (CLUSTER_WEIGHT, train_three_nodes),
     ]
     with tempfile.TemporaryDirectory(dir=options.programs) as folder:
         os.environ["LLVM_PROFILE_FILE"] = f"{folder}/%p%c.profraw"
-        bench = measures.Bench(programs, folder, True, 0)
         try:
             inputs = [
                 f"--weighted-input={weight},{folder}/{pid}.profraw"
                 for weight, train in trainings
-                for pid in train(bench)
+                for pid in train(generator, program, folder)
             ]
-        except measures.Failed as problem:
+        except Failed as problem:
             print(f"the profile is unchanged: {problem}", file=sys.stderr)
             return 1
         finally:
-            bench.close()
+            generator.kill_all()
+            java_tools.stop()
         store(options.profdata, inputs, pathlib.Path(folder))
     print(f"wrote {ARCHIVE.relative_to(machine.ROOT)}, {ARCHIVE.stat().st_size} bytes")
     return 0

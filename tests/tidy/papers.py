@@ -12,7 +12,6 @@ from source import rule
 # page -> the command that prints it; a row counts once both exist.
 GENERATED = {
     "docs/PROTOCOL.md": ["src/protocol/generate.py", "--docs"],
-    "docs/versus-kafka.svg": ["bench/plot.py"],
 }
 
 

@@ -1,66 +1,91 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""bench/versus_kafka/schedule.py with a measure that only notes what it is asked to do."""
+"""bench/versus_kafka/schedule.py with a site and a row that only note what they are asked to do."""
 
 import contextlib
 import io
 import pathlib
 import sys
+import types
 import unittest
-from collections.abc import Iterator
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "bench/versus_kafka"))
-import schedule  # noqa: E402
-from measures import Failed, Phase  # noqa: E402
+BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
+sys.path[:0] = [str(BENCH / "versus_kafka"), str(BENCH / "volume")]
+from load_generator import Failed  # noqa: E402
+from schedule import Contestant, Row, Site, run_row  # noqa: E402
 
 
 class Schedule(unittest.TestCase):
-    def run_two_rounds(self, *failing: str) -> None:
-        """Of contestants a and b. Each event in `failing` fails whenever it is tried."""
-        self.events: list[str] = []
-        self.rounds: list[schedule.Round] = [{}, {}]
-        self.failures: list[str] = []
+    def setUp(self):
+        self.events, self.failing, self.exited, self.compiling = [], set(), set(), [0.0]
+        self.site = Site(lambda stage: self.noting(stage, "start", "stop"))
+        self.contestants = [Contestant(self.stage_of(system), self.site) for system in ("kafka", "ottla", "other")]
 
-        def event(contestant: str, kind: str) -> schedule.Metrics:
-            self.events.append(f"{contestant} {kind}")
-            if self.events[-1] in failing:
-                raise Failed("no broker")
-            return {kind: 1.0}
+    def stage_of(self, system):
+        meter = types.SimpleNamespace(compiling_share=lambda: self.compiling.pop(0) if self.compiling else 0.0)
+        return types.SimpleNamespace(system=system, bench=types.SimpleNamespace(scale=1), meter=lambda: meter,
+                                     last_words=lambda: "it has exited" if system in self.exited else "")
 
-        @contextlib.contextmanager
-        def measure(contestant: str) -> Iterator[schedule.Steps]:
-            event(contestant, "warm-up")
-            try:
-                yield {
-                    Phase.LOAD: lambda: event(contestant, "load"),
-                    Phase.LATENCY: lambda: event(contestant, "latency"),
-                }
-            finally:
-                event(contestant, "stop")
+    def event(self, stage, kind):
+        self.events.append(f"{stage.system} {kind}")
+        if self.events[-1] in self.failing:
+            raise Failed("no broker")
+        return {"figure": 1.0}
 
+    @contextlib.contextmanager
+    def noting(self, stage, first, last):
+        self.event(stage, first)
+        yield lambda: self.event(stage, "step")
+        self.event(stage, last)
+
+    def run_row(self, **options):
+        row = Row("row", self.site, lambda stage: self.noting(stage, "begin", "end"), **{"warmup_steps": 0} | options)
         with contextlib.redirect_stderr(io.StringIO()):
-            schedule.run_measure("m", measure, ["a", "b"], self.rounds, self.failures)
+            return {system: len(rounds) for system, rounds in run_row(row, self.contestants, 3).items()}
 
-    def test_every_latency_is_timed_before_the_first_load(self) -> None:
-        self.run_two_rounds()
-        timed = [f"{contestant} {kind}" for kind in ("latency", "load") for contestant in "abba"]
-        self.assertEqual(self.events, ["a warm-up", "b warm-up", *timed, "b stop", "a stop"])
-        both = {"latency": 1.0, "load": 1.0}
-        self.assertEqual(self.rounds, [{"m": {"a": both, "b": both}}] * 2)
-        self.assertEqual(self.failures, [])
+    def who(self, kind):
+        return [event.split()[0] for event in self.events if event.endswith(kind)]
 
-    def test_a_failed_warm_up_is_reported_and_not_repeated(self) -> None:
-        self.run_two_rounds("a warm-up")
-        self.assertEqual([one for one in self.events if one.startswith("a ")], ["a warm-up"])
-        self.assertEqual(self.failures, ["m a FAILED in its warm-up and runs no more rounds: no broker"])
-        self.assertEqual([list(one["m"]) for one in self.rounds], [["b"], ["b"]])
+    def test_each_system_goes_first_once(self):
+        self.assertEqual(self.run_row(), {"kafka": 3, "ottla": 3, "other": 3})
+        self.assertEqual(self.who("step"), "kafka ottla other  ottla other kafka  other kafka ottla".split())
 
-    def test_a_contestant_starts_over_after_a_failed_step(self) -> None:
-        self.run_two_rounds("a load")
-        own = [one.removeprefix("a ") for one in self.events if one.startswith("a ")]
-        self.assertEqual(own, ["warm-up", "latency", "latency", "load", "stop", "warm-up", "load", "stop"])
-        self.assertEqual(self.failures, [f"m a FAILED in round {number}: no broker" for number in (1, 2)])
+    def test_a_row_can_have_fewer_rounds(self):
+        self.assertEqual(self.run_row(max_kafka_rounds=2), {"kafka": 2, "ottla": 3, "other": 3})
+        self.assertEqual(self.run_row(max_rounds=1), {"kafka": 1, "ottla": 1, "other": 1})
+
+    def test_nodes_stay_up_across_rows_and_start_only_when_needed(self):
+        self.assertEqual(self.run_row(has_kafka=False, has_other=False), {"ottla": 3})
+        self.run_row()
+        self.assertEqual((self.who("start"), self.who("stop")), (["ottla", "kafka", "other"], []))
+
+    def test_kafka_warms_up_until_it_stops_compiling_or_reaches_the_limit(self):
+        for shares, steps in (([0.5, 0.2, 0.01], 3), ([0.5] * 9, 5)):
+            self.events, self.compiling = [], shares
+            self.assertEqual(self.run_row(warmup_steps=5)["kafka"], 3)
+            self.assertEqual((self.who("step").count("kafka"), self.who("step").count("ottla")), (steps + 3, 3))
+
+    def test_a_failure_costs_only_that_system_and_row(self):
+        for kind in ("begin", "step", "end"):
+            self.failing = {f"other {kind}"}
+            self.assertEqual(self.run_row(), {"kafka": 3, "ottla": 3}, kind)
+        self.failing = set()
+        self.assertEqual(self.run_row(), {"kafka": 3, "ottla": 3, "other": 3})
+        self.assertEqual(self.who("start").count("other"), 1)
+
+    def test_a_node_that_has_exited_voids_the_row_and_starts_again(self):
+        self.exited = {"ottla"}
+        self.assertNotIn("ottla", self.run_row())
+        self.exited = set()
+        self.assertIn("ottla", self.run_row())
+        self.assertEqual((self.who("start").count("ottla"), self.who("stop")), (2, ["ottla"]))
+
+    def test_nodes_that_do_not_start_are_tried_twice(self):
+        self.failing = {"kafka start"}
+        for _ in range(4):
+            self.assertEqual(self.run_row(), {"ottla": 3, "other": 3})
+        self.assertEqual(self.who("start").count("kafka"), 2)
 
 
 if __name__ == "__main__":
