@@ -99,14 +99,17 @@ class AclCandidates {
 public:
     using Records = std::vector<const AccessControlEntryRecord*>;
 
-    explicit AclCandidates(const metadata::MetadataImage& image) {
+    AclCandidates(const metadata::MetadataImage& image, size_t filters)
+        : is_indexed_(filters > kMaxUnindexedFilters) {
         for (const auto& [id, record] : image.acls) {
             all_.push_back(record.get());
+            if (!is_indexed_) continue;
             by_name_[record->resource_name].push_back(record.get());
             by_principal_[record->principal].push_back(record.get());
         }
     }
     [[nodiscard]] const Records& of(const security::AclFilter& filter) const {
+        if (!is_indexed_) return all_;
         const bool has_exact_name = filter.name && filter.pattern != security::PatternType::match;
         const Records& named = has_exact_name ? listed_in(by_name_, *filter.name) : all_;
         const Records& owned =
@@ -115,6 +118,9 @@ public:
     }
 
 private:
+    /// Building the indexes costs as much as comparing this many filters with every ACL.
+    static constexpr size_t kMaxUnindexedFilters = 8;
+
     using Index = std::map<std::string_view, Records>;
 
     [[nodiscard]] const Records& listed_in(const Index& index, std::string_view key) const {
@@ -122,6 +128,7 @@ private:
         return found == index.end() ? none_ : found->second;
     }
 
+    const bool is_indexed_;
     Records all_;
     Records none_;
     Index by_name_;
@@ -164,7 +171,7 @@ Decision<DeleteAclsResponse> delete_acls(const metadata::MetadataImage& image,
                                          const DeleteAclsRequest& request) {
     Decision<DeleteAclsResponse> decision;
     std::set<Uuid> removed;
-    const AclCandidates candidates(image);
+    const AclCandidates candidates(image, request.filters.size());
     size_t compared = 0;
     size_t listed = 0;
     for (const auto& wanted : request.filters) {

@@ -42,11 +42,7 @@ bool is_of(const protocol::MetadataRecord& record,
 
 }  // namespace
 
-void MutationQuotas::follow(const metadata::MetadataImage& image) {
-    if (followed_.is_same(image.client_quotas)) return;
-    followed_ = image.client_quotas;
-    rules_ = metadata::QuotaRules(image);
-}
+void MutationQuotas::follow(const metadata::MetadataImage& image) { rules_.follow(image); }
 
 MutationQuotas::Budget MutationQuotas::budget_of(const Asker& asker, bool may_refuse, Instant now) {
     Budget budget;

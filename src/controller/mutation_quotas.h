@@ -51,7 +51,6 @@ private:
 
     const RateWindows windows_;
     metadata::QuotaRules rules_;
-    decltype(metadata::MetadataImage::client_quotas) followed_;
     Recent<std::pair<std::string, std::string>, TokenBucket> buckets_;
 };
 

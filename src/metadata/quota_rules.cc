@@ -26,15 +26,36 @@ QuotaRules::Side QuotaRules::side_of(const QuotaEntity& entity, std::string_view
     return {Side::Kind::named, *found->second};
 }
 
-QuotaRules::QuotaRules(const MetadataImage& image) {
-    for (const auto& [entity, quotas] : image.client_quotas) {
-        const std::pair sides{side_of(entity, kUser), side_of(entity, kClientId)};
-        if (sides == std::pair<Side, Side>()) continue;  // Of an address: connections have those.
-        for (size_t type = 0; type < kKeys.size(); ++type) {
-            const auto quota = quotas->find(kKeys[type]);
-            if (quota != quotas->end()) limits_[type][sides] = limit_of(quota->second);
+void QuotaRules::replace(const QuotaEntity& entity, const Quotas& quotas) {
+    const std::pair sides{side_of(entity, kUser), side_of(entity, kClientId)};
+    if (sides == std::pair<Side, Side>()) return;  // Of an address: connections have those.
+    for (size_t type = 0; type < kKeys.size(); ++type) {
+        const auto quota = quotas.find(kKeys[type]);
+        if (quota == quotas.end()) {
+            limits_[type].erase(sides);
+        } else {
+            limits_[type][sides] = limit_of(quota->second);
         }
     }
+}
+
+void QuotaRules::follow(const MetadataImage& image) {
+    const auto& quotas = image.client_quotas;
+    if (followed_.is_same(quotas)) return;
+    auto old = followed_.begin();
+    for (const auto& entry : quotas) {
+        // Images share most of their entries, which spares the comparison of their names.
+        if (old != followed_.end() && &*old == &entry) {
+            ++old;
+            continue;
+        }
+        for (; old != followed_.end() && old->first < entry.first; ++old) replace(old->first, {});
+        const bool is_known = old != followed_.end() && old->first == entry.first;
+        if (!is_known || old->second != entry.second) replace(entry.first, *entry.second);
+        if (is_known) ++old;
+    }
+    for (; old != followed_.end(); ++old) replace(old->first, {});
+    followed_ = quotas;
 }
 
 std::optional<QuotaShare> QuotaRules::find(QuotaType type,

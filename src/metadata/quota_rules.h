@@ -34,7 +34,10 @@ struct QuotaShare {
 class QuotaRules {
 public:
     QuotaRules() = default;
-    explicit QuotaRules(const MetadataImage& image);
+    explicit QuotaRules(const MetadataImage& image) { follow(image); }
+
+    /// The quotas of this image act from now on. Only the rules of entities that have changed are made again.
+    void follow(const MetadataImage& image);
 
     /// Nothing: there is no limit.
     [[nodiscard]] std::optional<QuotaShare> find(QuotaType type,
@@ -51,8 +54,10 @@ private:
     };
     using Limits = std::map<std::pair<Side, Side>, double>;
     static Side side_of(const QuotaEntity& entity, std::string_view type);
+    void replace(const QuotaEntity& entity, const Quotas& quotas);
 
     std::array<Limits, 4> limits_;  // by type
+    decltype(MetadataImage::client_quotas) followed_;
 };
 
 /// New connections a second that an address may make (KIP-612); nothing: there is no limit.

@@ -9,11 +9,7 @@ namespace ottla::broker {
 using metadata::QuotaShare;
 using metadata::QuotaType;
 
-void ClientQuotas::follow(const metadata::MetadataImage& image) {
-    if (followed_.is_same(image.client_quotas)) return;
-    followed_ = image.client_quotas;
-    rules_ = metadata::QuotaRules(image);
-}
+void ClientQuotas::follow(const metadata::MetadataImage& image) { rules_.follow(image); }
 
 double ClientQuotas::burst(const QuotaShare& share) const {
     return share.limit *

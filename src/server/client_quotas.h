@@ -38,7 +38,6 @@ private:
 
     const RateWindows windows_;
     metadata::QuotaRules rules_;
-    decltype(metadata::MetadataImage::client_quotas) followed_;
     Recent<Name, RateMeter> meters_;
 };
 

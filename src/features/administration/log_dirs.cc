@@ -136,10 +136,10 @@ Wanted wanted_by(const DescribeLogDirsRequest& request) {
 
 auto describe_logs(std::vector<storage::LogUse> logs, const Wanted& wanted) {
     decltype(DescribeLogDirsResponse::DescribeLogDirsResult::topics) topics;
+    if (wanted) std::erase_if(logs, [&](const auto& log) { return !wanted->contains(log.name); });
     std::ranges::sort(logs, {},
                       [](const storage::LogUse& log) { return std::tie(log.name, log.is_copy); });
     for (const storage::LogUse& log : logs) {
-        if (wanted && !wanted->contains(log.name)) continue;
         if (topics.empty() || topics.back().name != log.name.topic) {
             topics.emplace_back().name = log.name.topic;
         }

@@ -8,8 +8,8 @@
 
 #include "base/settings/logs.h"
 #include "config/cordoned.h"
-#include "config/topic_config.h"
 #include "features/observability/cluster_view.h"
+#include "node/metadata/relaxed_topics.h"
 
 namespace ottla::node {
 
@@ -74,7 +74,8 @@ Task<Status> MetadataApplier::load_image() {
     published_.clear();
     CO_TRY_STATUS(registration_.check_not_replaced(*image));
     applied_end_ = image->end;
-    CO_TRY_STATUS(co_await note_durability(image));
+    if (config_.settings.text(setting::kOttlaDurability) == "relaxed" || has_relaxed_topic(*image))
+        CO_TRY_STATUS(co_await storage_.incarnation().note_relaxed());
     CO_TRY_STATUS(co_await partitions_.load(image));
     report_cordoned();
     membership_.applied(*image);
@@ -89,14 +90,6 @@ void MetadataApplier::report_cordoned() {
         if (broker::is_cordoned(settings, served.path)) cordoned.push_back(served.directory_id);
     }
     membership_.cordon(std::move(cordoned));
-}
-
-Task<Status> MetadataApplier::note_durability(metadata::ImagePtr image) {
-    const auto is_relaxed = [](const auto& config) { return broker::is_relaxed(*config.second); };
-    const bool any = config_.settings.text(setting::kOttlaDurability) == "relaxed" ||
-                     std::ranges::any_of(image->configs, is_relaxed);
-    if (!any) co_return Status();
-    co_return co_await storage_.incarnation().note_relaxed();
 }
 
 void MetadataApplier::on_published(metadata::ImagePtr image, metadata::MetadataChanges changes) {
@@ -126,7 +119,9 @@ Task<> MetadataApplier::run(std::move_only_function<void()> on_applied) {
         const metadata::ImagePtr image = next.image;
         Status applied = registration_.check_not_replaced(*image);
         const bool has_configs = !next.changes.configs.empty();
-        if (applied && has_configs) applied = co_await note_durability(image);
+        // Before partitions act on the image.
+        if (applied && has_relaxed_topic(*image, next.changes))
+            applied = co_await storage_.incarnation().note_relaxed();
         if (applied) applied = co_await partitions_.apply(image, std::move(next.changes));
         if (!applied) {
             lifecycle_.fail_with(applied.error());

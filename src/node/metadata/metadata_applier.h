@@ -60,8 +60,6 @@ private:
         metadata::MetadataChanges changes;
     };
 
-    /// Before partitions act on this image.
-    Task<Status> note_durability(metadata::ImagePtr image);
     /// Tells the controller which directories cordoned.log.dirs names.
     void report_cordoned();
 

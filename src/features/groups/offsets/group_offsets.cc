@@ -64,8 +64,9 @@ void GroupOffsets::put(const RecordPlace& place,
         keep(key.group, key.topic, key.partition, std::move(offset), place.offset + 1);
         return;
     }
-    transactions_[place.transaction].groups[key.group][key.topic].insert_or_assign(
-        key.partition, std::move(offset));
+    ByPartition& own = transactions_[place.transaction].groups[key.group][key.topic];
+    const bool is_new = own.insert_or_assign(key.partition, std::move(offset)).second;
+    if (is_new) ++open_counts_[{key.group, key.topic, key.partition}];
     open_[key.group].insert(place.transaction);
 }
 
@@ -83,9 +84,10 @@ void GroupOffsets::remove(const RecordPlace& place, const protocol::OffsetCommit
             last_group_ = nullptr;
         }
     }
-    const auto open = open_.find(key.group);
-    if (open == open_.end()) return;
-    for (const ProducerId producer : open->second) {
+    const auto open = open_counts_.find(std::tie(key.group, key.topic, key.partition));
+    if (open == open_counts_.end()) return;
+    open_counts_.erase(open);
+    for (const ProducerId producer : open_.at(key.group)) {
         erase(transactions_[producer].groups[key.group], key.topic, key.partition);
     }
 }
@@ -99,9 +101,12 @@ void GroupOffsets::end_transaction(const RecordPlace& marker, bool committed) {
             open->second.erase(producer);
             if (open->second.empty()) open_.erase(open);
         }
-        if (!committed) continue;
         for (auto& [topic, partitions] : topics) {
             for (auto& [partition, offset] : partitions) {
+                const auto count = open_counts_.find(std::tie(group, topic, partition));
+                CHECK(count != open_counts_.end(), "every offset of a transaction is counted");
+                if (--count->second == 0) open_counts_.erase(count);
+                if (!committed) continue;
                 const CommittedOffset* known = find(group, topic, partition);
                 if (known != nullptr && known->place > offset.place) continue;
                 keep(group, topic, partition, std::move(offset), marker.offset + 1);
@@ -129,15 +134,9 @@ const CommittedOffset* GroupOffsets::find(const std::string& group,
 std::set<std::pair<std::string, int32_t>> GroupOffsets::open_partitions(
     const std::string& group) const {
     std::set<std::pair<std::string, int32_t>> held;
-    const auto open = open_.find(group);
-    if (open == open_.end()) return held;
-    for (const ProducerId producer : open->second) {
-        const auto& groups = transactions_.find(producer)->second.groups;
-        const auto topics = groups.find(group);
-        if (topics == groups.end()) continue;
-        for (const auto& [topic, partitions] : topics->second) {
-            for (const auto& [partition, offset] : partitions) held.emplace(topic, partition);
-        }
+    for (auto at = open_counts_.lower_bound(std::tuple(group, std::string(), INT32_MIN));
+         at != open_counts_.end() && std::get<0>(at->first) == group; ++at) {
+        held.emplace(std::get<1>(at->first), std::get<2>(at->first));
     }
     return held;
 }
@@ -145,15 +144,7 @@ std::set<std::pair<std::string, int32_t>> GroupOffsets::open_partitions(
 bool GroupOffsets::has_open(const std::string& group,
                             const std::string& topic,
                             int32_t partition) const {
-    const auto open = open_.find(group);
-    if (open == open_.end()) return false;
-    return std::ranges::any_of(open->second, [&](ProducerId producer) {
-        const auto& groups = transactions_.find(producer)->second.groups;
-        const auto topics = groups.find(group);
-        if (topics == groups.end()) return false;
-        const auto partitions = topics->second.find(topic);
-        return partitions != topics->second.end() && partitions->second.contains(partition);
-    });
+    return open_counts_.contains(std::tie(group, topic, partition));
 }
 
 Offset GroupOffsets::changed(const std::string& group) const {

@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 
 #include "coordinator/machine.h"
 #include "protocol/group_records.h"
@@ -110,6 +111,8 @@ private:
     std::pair<const std::string, OfGroup>* last_group_ = nullptr;
     std::map<ProducerId, Transaction> transactions_;
     std::map<std::string, std::set<ProducerId>, std::less<>> open_;
+    /// By group, topic and partition: how many open transactions have an offset of it. Never zero.
+    std::map<std::tuple<std::string, std::string, int32_t>, size_t, std::less<>> open_counts_;
     /// Behind the last record that left a group without offsets.
     Offset emptied_{0};
     size_t size_ = 0;
