@@ -6,6 +6,7 @@
 
 #include "protocol/api_versions.h"
 #include "protocol/fetch.h"
+#include "protocol/find_coordinator.h"
 #include "protocol/frame.h"
 #include "protocol/metadata.h"
 #include "records/records.h"
@@ -54,8 +55,9 @@ Result<Buffer> edit_response(const protocol::RequestHeader& header,
 
 void limit_versions(protocol::ApiVersionsResponse& response) {
     const std::map<ApiKey, int16_t> limits{
-        {ApiKey::fetch, 4},        {ApiKey::metadata, 4},    {ApiKey::list_offsets, 2},
-        {ApiKey::offset_fetch, 3}, {ApiKey::list_groups, 1}, {ApiKey::describe_configs, 1}};
+        {ApiKey::fetch, 4},           {ApiKey::metadata, 4},    {ApiKey::list_offsets, 2},
+        {ApiKey::offset_fetch, 3},    {ApiKey::list_groups, 1}, {ApiKey::describe_configs, 1},
+        {ApiKey::find_coordinator, 1}};
     std::erase_if(response.api_keys,
                   [&](const auto& one) { return !limits.contains(ApiKey{one.api_key}); });
     for (auto& one : response.api_keys) one.max_version = limits.at(ApiKey{one.api_key});
@@ -112,6 +114,9 @@ private:
             return edit_response<protocol::ApiVersionsResponse>(header, response, limit_versions);
         if (key == ApiKey::metadata)
             return edit_response<protocol::MetadataResponse>(header, response, advertise_gateways);
+        if (key == ApiKey::find_coordinator)
+            return edit_response<protocol::FindCoordinatorResponse>(
+                header, response, [](auto& found) { found.port = kGatewayPort; });
         if (key != ApiKey::fetch) return response;
         return edit_response<protocol::FetchResponse>(header, response, [this](auto& fetched) {
             for (auto& topic : fetched.responses) {
