@@ -88,8 +88,19 @@ TEST_F(RequestCost, AChangedQuotaDoesNotMakeTheRulesOfOthersAgain) {
     EXPECT_FALSE(is_below([&] { fresh.follow(many); }, 2, [&] { following.follow(many); }));
 }
 
+constexpr int kUsers = 7;
+
+std::map<int, double> limits_of(const metadata::QuotaRules& rules) {
+    std::map<int, double> limits;
+    for (int user = 0; user < kUsers; ++user) {
+        const auto share =
+            rules.find(metadata::QuotaType::produced_bytes, std::to_string(user), "");
+        if (share) limits[user] = share->limit;
+    }
+    return limits;
+}
+
 TEST(FollowedQuotas, AreThoseOfTheLastImage) {
-    constexpr int kUsers = 7;
     metadata::MetadataImage image;
     broker::ClientQuotas following({});
     for (int step = 1; step < 200; ++step) {
@@ -99,13 +110,7 @@ TEST(FollowedQuotas, AreThoseOfTheLastImage) {
             metadata::QuotaEntity{{"user", std::to_string(step / 3 % kUsers)}});
         if (step % 5 < 2) continue;
         following.follow(image);
-        for (int user = 0; user < kUsers; ++user) {
-            const auto limit_in = [user](const metadata::QuotaRules& rules) {
-                return rules.find(metadata::QuotaType::produced_bytes, std::to_string(user), "")
-                    .transform([](const metadata::QuotaShare& share) { return share.limit; });
-            };
-            EXPECT_EQ(limit_in(following.rules()), limit_in(metadata::QuotaRules(image))) << step;
-        }
+        EXPECT_EQ(limits_of(following.rules()), limits_of(metadata::QuotaRules(image))) << step;
     }
 }
 
