@@ -176,8 +176,12 @@ void ConsumeLoop::assign(const Offsets& positions) {
     is_assigned_ = true;
 }
 
+bool ConsumeLoop::wants_no_more() const {
+    return is_interrupted_ || (options.max_records && delivered_ >= *options.max_records);
+}
+
 bool ConsumeLoop::is_done() const {
-    if (is_interrupted_ || (options.max_records && delivered_ >= *options.max_records)) return true;
+    if (wants_no_more()) return true;
     if (!ends_ || !is_assigned_) return false;
     for (const auto& [partition, offset] : next_) {
         const auto end = ends_->find(partition);
@@ -248,7 +252,8 @@ Task<Result<bool>> ConsumeLoop::poll_topics() {
     had_progress_ = false;
     std::optional<Error> trouble;
     for (auto& [topic, consumer] : consumers_) {
-        if (is_done()) break;
+        // Comparing all partitions with their ends is too much work to repeat for each topic.
+        if (&topic == &consumers_.begin()->first ? is_done() : wants_no_more()) break;
         CO_TRY(auto records, co_await consumer.poll(wait));
         if (!trouble) trouble = consumer.trouble();
         for (const client::Gap& gap : consumer.take_gaps()) {

@@ -96,6 +96,7 @@ private:
     Task<Result<bool>> poll_topics();
     /// Drops the records outside the range and beyond `max_records`.
     void trim(const std::string& topic, std::vector<client::ConsumedRecord>& records);
+    [[nodiscard]] bool wants_no_more() const;
     [[nodiscard]] bool is_done() const;
     /// Returns true if the group has assigned partitions anew.
     Task<Result<bool>> keep_up(Session session);
