@@ -3,6 +3,7 @@
 
 import contextlib
 import pathlib
+import random
 import re
 import subprocess
 import time
@@ -94,8 +95,24 @@ class LookupByTime(unittest.TestCase):
         before, numbers = bytes_read(), range(1, 150, 4)
         for number in numbers:
             self.assertEqual(wire.list_offset("t", 0, begin + 10 * number - number % 3), (0, number))
-        # The smallest read of a segment has 128 KiB.
-        self.assertLess((bytes_read() - before) / len(numbers), 140_000)
+        self.assertLess((bytes_read() - before) / len(numbers), 25_000)
+
+    def test_it_finds_the_first_record_among_batches_of_any_size_and_order(self):
+        broker = self.enterContext(Broker("log.segment.bytes=1048576"))
+        begin, dice = int(time.time() * 1000), random.Random(1)
+        times = [begin + 2 * number + dice.choice((0, 0, 0, -9, -2, 5)) for number in range(400)]
+        with contextlib.closing(Wire(broker.port)) as wire:
+            wire.create_topic("t", 1)
+            for at in times:
+                wire.produce("t", batch([bytes(dice.choice((5, 1000, 2500, 10_000)))] * 2, at))
+        broker.restart("stop")
+        wire = self.enterContext(contextlib.closing(Wire(broker.port)))
+        wait_until(lambda: wire.list_offset("t", 0, -2) == (0, 0))
+        for start in (0, 301):
+            wire.delete_records("t", 0, start)
+            for at in range(begin - 10, max(times) + 2):
+                expected = next((offset for offset in range(start, 800) if times[offset // 2] >= at), -1)
+                self.assertEqual(wire.list_offset("t", 0, at), (0, expected), at - begin)
 
 
 if __name__ == "__main__":

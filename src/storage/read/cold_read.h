@@ -26,6 +26,8 @@ LogSlice select_batches(const Buffer& batches, const Wanted& wanted);
 class ColdRead {
 public:
     ColdRead(const ReadContext& log, const Wanted& wanted);
+    /// For a caller that knows from the index how much to read.
+    void set_piece_bytes(size_t bytes) { piece_bytes_ = bytes; }
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;

@@ -13,9 +13,8 @@ namespace {
 
 constexpr size_t kScanBytes = 1024UZ * 1024;
 
-/// The first entry of an index that `is_before` rejects.
-template <class Index>
-std::optional<typename Index::Entry> entry_after(const Index& index, auto is_before) {
+/// How many entries of an index `is_before` accepts. They are its first ones.
+size_t count_entries(const auto& index, auto is_before) {
     size_t low = 0;
     for (size_t high = index.size(); low < high;) {
         const size_t middle = low + (high - low) / 2;
@@ -25,25 +24,54 @@ std::optional<typename Index::Entry> entry_after(const Index& index, auto is_bef
             high = middle;
         }
     }
-    if (low == index.size()) return std::nullopt;
-    return index.entry(low);
+    return low;
 }
 
-/// From `from` to the end of the first batch that the indexes know to reach `at`. It is only a hint
-/// for the size of a read: verifying bytes that it does not need is most of a lookup's cost.
-Task<size_t> bytes_to_search(const ReadContext& log, Offset from, WallTime at) {
-    if (from >= log.view.end()) co_return kScanBytes;
+/// Reads from `from` on. It expects that to lie between these positions of its segment.
+Task<Result<LogSlice>> read_between(const ReadContext& log,
+                                    Offset from,
+                                    uint64_t begin,
+                                    uint64_t end) {
+    constexpr uint64_t kMinBytes = 16UZ * 1024;
+    const size_t bytes =
+        std::clamp<uint64_t>(end - std::min(begin, end), kMinBytes, 2 * kScanBytes);
+    ColdRead reading(log, {from, log.view.end(), bytes, true});
+    reading.set_piece_bytes(bytes);
+    auto slice = co_await reading.run();
+    if (!slice) reading.report_unreadable(slice.error());
+    co_return slice;
+}
+
+/// Whether its first batch begins at `offset` or earlier.
+bool begins_by(const LogSlice& slice, Offset offset) {
+    if (slice.bytes.empty()) return false;
+    BatchCursor cursor(slice.bytes.pieces().front().span());
+    return cursor.next() == BatchStep::batch && cursor.batch().base_offset() <= offset;
+}
+
+/// The first read of a search for `at`, up to the first batch that the indexes know to reach that
+/// time. It skips no record from `from` on that does. Copying and verifying bytes is nearly all of
+/// a lookup's cost, so it reads that batch alone where it can.
+Task<Result<LogSlice>> read_up_to_time(const ReadContext& log, Offset from, WallTime at) {
     const SealedSegment segment = log.view.segment(log.view.index_of(from));
     const auto indexes = co_await log.indexes.ensure(segment.source());
-    if (!indexes) co_return kScanBytes;
-    const auto reached =
-        entry_after(indexes->times(), [&](auto one) { return one.timestamp < at; });
-    if (!reached) co_return kScanBytes;
-    const auto next =
-        entry_after(indexes->offsets(), [&](auto one) { return one.offset <= reached->offset; });
-    const uint64_t begin = indexes->offsets().lookup(from).position;
-    const uint64_t end = next ? next->position : segment.size();
-    co_return end > begin ? std::min<uint64_t>(end - begin, 2 * kScanBytes) : kScanBytes;
+    if (!indexes) co_return co_await read_between(log, from, 0, kScanBytes);
+    const TimeIndex& times = indexes->times();
+    const OffsetIndex& offsets = indexes->offsets();
+    const uint64_t begin = offsets.lookup(from).position;
+    const size_t earlier = count_entries(times, [&](auto one) { return one.timestamp < at; });
+    if (earlier == times.size()) co_return co_await read_between(log, from, begin, segment.size());
+    const Offset reached = times.entry(earlier).offset;
+    const size_t next = count_entries(offsets, [&](auto one) { return one.offset <= reached; });
+    const uint64_t end = next < offsets.size() ? offsets.entry(next).position : segment.size();
+    // No record up to this offset reaches the time.
+    const Offset passed = earlier > 0 ? times.entry(earlier - 1).offset : kNoOffset;
+    if (from < reached && next >= 2 && offsets.entry(next - 2).offset == passed) {
+        // Between two index entries there may still be small batches without one.
+        auto slice = co_await read_between(log, reached, offsets.entry(next - 1).position, end);
+        if (slice && begins_by(*slice, passed + 1)) co_return slice;
+    }
+    co_return co_await read_between(log, from, begin, end);
 }
 
 /// The highest timestamp of the records at or after `from`.
@@ -209,10 +237,9 @@ Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(W
     CO_TRY_STATUS(log_.view.usable());
     const Gate::Pass pass = log_.users.enter();
     CO_TRY(Offset from, co_await search_start(at, log_.view.start()));
-    size_t bytes = co_await bytes_to_search(log_, from, at);
-    for (; from < log_.view.end(); bytes = kScanBytes) {
-        CO_TRY(const LogSlice slice,
-               co_await read_cold({from, log_.view.end(), bytes, true}, /*is_fetch=*/false));
+    for (bool is_first = true; from < log_.view.end(); is_first = false) {
+        auto reading = is_first ? read_up_to_time(log_, from, at) : read_any(from);
+        CO_TRY(const LogSlice slice, co_await std::move(reading));
         for (const Buffer& piece : slice.bytes.pieces()) {
             BatchCursor cursor(piece.span());
             while (cursor.next() == BatchStep::batch) {
