@@ -48,6 +48,14 @@ private:
     bool right_ = true;
 };
 
+/// The segment is closed, but the checkpoint that syncs it is still to come.
+bool awaits_sync(const LogState& log, Offset base) {
+    const size_t next = log.segments().index_of(base) + 1;
+    return log.usable() && next < log.segments().size() &&
+           log.segments()[next - 1]->base() == base &&
+           log.segments()[next]->base() > log.ends().synced();
+}
+
 }  // namespace
 
 Task<> Scrubber::run() {
@@ -83,6 +91,11 @@ Task<> Scrubber::look_at_noted() {
         noted_.pop_front();
         LogInstance* const log = logs_.find(instance);
         if (log == nullptr || log->state().is_copy()) continue;
+        if (awaits_sync(log->state(), base)) {
+            // Those behind it are newer, so they wait for the next tick too.
+            noted_.emplace_back(instance, base);
+            co_return;
+        }
         const Gate::Pass user = log->users().enter();
         if (user) co_await look_at(*log, base);
     }

@@ -126,6 +126,22 @@ TEST(Sums, AreMadeForClosedSegmentsSoonAfterwards) {
     (void)log;
 }
 
+TEST(Sums, AreAlsoMadeForSegmentsThatCloseJustBeforeTheScrubberLooks) {
+    SumsBench bench;
+    bench.start();
+    bench.create("t");
+    Log& log = *bench.find("t");
+    for (int i = 0; i < 40; ++i) {
+        bench.fill(log, 20);
+        bench.run_for(std::chrono::milliseconds(700));
+    }
+    bench.run_for(std::chrono::seconds(30));
+    const size_t closed = log.instance().state().segments().size() - 1;
+    ASSERT_GE(closed, 40U);
+    for (size_t i = 0; i < closed; ++i)
+        EXPECT_TRUE(bench.bench.disk().exists(bench.sums_of(log, i))) << i;
+}
+
 TEST(Sums, AWrongBaseOffsetInAGapIsNeverServed) {
     SumsBench bench;
     bench.sparse_log();
