@@ -2,6 +2,7 @@
 """Debian's arm64 kernels have what qemu-user lacks: power cuts, large pages, io_uring and seccomp."""
 
 import os
+import pathlib
 import random
 import re
 import sys
@@ -13,6 +14,7 @@ from guest import Guest
 from guest_files import ARM64_4K, ARM64_16K
 from power_cuts import survive_power_cuts
 
+UNIT_TESTS = pathlib.Path(__file__).resolve().parents[2] / "unit"
 # DirectIo expects sendfile, which Ottla does not use on btrfs.
 FILE_TESTS = {"ext4": "DirectIo.*:PageCache.*:PosixFile.*:WriteBack.*", "btrfs": "PageCache.*:PosixFile.*"}
 
@@ -21,6 +23,8 @@ class UnitTestGuest(Guest):
     """`start` returns when the tests have passed, and fails if they have not."""
 
     READY = re.compile("has stopped cleanly")
+    # The program lists the cases in these folders when it starts.
+    EMPTY_FOLDERS = (UNIT_TESTS / "golden", *UNIT_TESTS.glob("scenarios/**"))
 
     def arguments(self):
         return ["--gtest_color=no", f"--gtest_filter={FILE_TESTS[self.file_system]}"]

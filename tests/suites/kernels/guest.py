@@ -26,13 +26,15 @@ LIMIT_SECONDS = harness.START_LIMIT_SECONDS = 600
 class Guest(harness.Broker):
     """`start` boots the machine. `stop` and `cut_power` end it."""
 
+    EMPTY_FOLDERS = ()
+
     def __init__(self, kernel, file_system, program=harness.OTTLA):
         super().__init__("ottla.shards=2")
         self.overrides += [f"listeners=PLAINTEXT://:{self.port}", f"advertised.listeners=PLAINTEXT://{self.address}"]
         self.data = "/disk/data"
         self.kernel, self.file_system = kernel, file_system
         self.root, self.serial_port, image = (f"{self.directory}/{name}" for name in ("root", "serial", "image"))
-        pack_root(kernel, file_system, program, self.root)
+        pack_root(kernel, file_system, program, self.root, self.EMPTY_FOLDERS)
         with open(image, "wb") as file:
             file.truncate(DISK_BYTES)
         harness.run(*MKFS[file_system].format(page_kib=kernel.page_kib).split(), image)

@@ -79,7 +79,7 @@ def libraries(kernel, program):
         yield f"lib/{name}" if name else path.lstrip("/"), prefix + path.removeprefix(prefix)
 
 
-def pack_root(kernel, file_system, program, archive):
+def pack_root(kernel, file_system, program, archive, empty_folders=()):
     kept = download(kernel)
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder)
@@ -87,6 +87,8 @@ def pack_root(kernel, file_system, program, archive):
         for name, file in [("init", HERE / "init"), ("bin/busybox", kept / "busybox"), *libraries(kernel, program)]:
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(file, root / name)
+        for path in empty_folders:
+            (root / path.relative_to("/")).mkdir(parents=True, exist_ok=True)
         strip = "aarch64-linux-gnu-strip" if kernel.architecture == "arm64" else "strip"
         harness.run(strip, "-o", str(root / "program"), program)
         names = "\n".join(str(path.relative_to(root)) for path in sorted(root.rglob("*"))).encode()
