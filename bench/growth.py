@@ -24,6 +24,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
 import group_members
+import network
 from free_ports import free_port
 from group_members import ShareMember, StreamsMember
 from harness import Broker
@@ -423,6 +424,7 @@ def main() -> None:
     options = parser.parse_args()
     if unknown := set(options.dimensions) - SMALL_SIZES.keys():
         parser.error(f"unknown dimension: {', '.join(unknown)}")
+    network.enter()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     print(f"{'request':<44}{'dimension':<28}{'small':>8}{'large':>8}{'ratio':>7}")
     for dimension in options.dimensions or SMALL_SIZES:

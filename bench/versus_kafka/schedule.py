@@ -13,6 +13,7 @@ from stage import KAFKA, OTTLA, Stage, Step
 
 # A JVM is warm when it spends less than this share of its CPU time on compiling.
 WARM_SHARE = 0.05
+MAX_WARMUP_SECONDS = 90
 MAX_FAILED_STARTS = 2
 
 
@@ -48,14 +49,16 @@ def say(text: str) -> None:
 
 
 def warm_up(stage: Stage, step: Step, steps: int) -> None:
-    """Repeats `step` until the nodes are warm, at most `steps` times at the default scale."""
+    """Repeats `step` until the nodes are warm, at most `steps` times and for MAX_WARMUP_SECONDS. Both limits grow with
+    the scale."""
     if steps == 0:
         return
     began, share = time.monotonic(), 1.0
     for _ in range(max(1, round(steps * stage.bench.scale))):
         meter = stage.meter()
         step()
-        if (share := meter.compiling_share()) < WARM_SHARE:
+        share = meter.compiling_share()
+        if share < WARM_SHARE or time.monotonic() - began > MAX_WARMUP_SECONDS * stage.bench.scale:
             break
     say(f"  {stage.system}: warm-up of {time.monotonic() - began:.0f} s, at last {share:.0%} of it compiling")
 
