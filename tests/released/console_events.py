@@ -2,13 +2,16 @@
 """A node whose console history has an event of a setting and one of a deleted topic."""
 
 import json
+import time
+import types
 
 import archive
 import contents
 import workload
 from deployment import CONTINUOUS_BACKUP, OTTLA, Deployment, eventually, expect
 
-from harness import run  # isort: skip (deployment adds the path)
+from fake_clock import with_clock  # isort: skip (deployment adds the path)
+from harness import run  # isort: skip
 
 # The release that added the backup of every topic also added this file.
 FEATURE, FILE = CONTINUOUS_BACKUP, "node-1/.ottla-console-history"
@@ -17,7 +20,13 @@ KINDS, FIELDS = {"setting", "topic"}, ("timestamp", "kind", "text", "values", "a
 
 
 def deployment(directory, **options):
-    return Deployment(directory, 1, basic=True, **options)
+    """The file keeps the events of one day, so a node that has one starts a minute after its last event."""
+    cluster = Deployment(directory, 1, basic=True, **options)
+    if (cluster.directory / FILE).exists():
+        last_ms = max(int(row[0]) for row in archive.rows(read(cluster), "event"))
+        clock = with_clock(types.SimpleNamespace(addCleanup=cluster.callback), cluster.nodes[0])
+        clock.set(last_ms // 1000 + 60 - int(time.time()))
+    return cluster
 
 
 def write(cluster):
