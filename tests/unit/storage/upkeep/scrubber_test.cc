@@ -128,6 +128,7 @@ TEST(Sums, AreMadeForClosedSegmentsSoonAfterwards) {
 
 TEST(Sums, AreAlsoMadeForSegmentsThatCloseJustBeforeTheScrubberLooks) {
     SumsBench bench;
+    bench.settings.checkpoint_interval = std::chrono::seconds(7);  // It looks every 10 s.
     bench.start();
     bench.create("t");
     Log& log = *bench.find("t");
