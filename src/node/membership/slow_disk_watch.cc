@@ -21,6 +21,8 @@ constexpr int kMaxResignations = 3;
 constexpr Duration kResignationInterval = std::chrono::seconds(5);
 /// A node writes its quorum state up to three times before it follows the next controller, each in several steps.
 constexpr Duration kSlowElectionTime = std::chrono::seconds(15);
+/// How long a resignation waits at most for the elections that follow the disk's mark.
+constexpr int kMaxElectionIntervals = 8;
 /// A busy shard reports late, but not so late.
 constexpr int kMaxSilentIntervals = 120;
 
@@ -91,7 +93,7 @@ void SlowDiskWatch::end_interval(Duration own_delay) {
 }
 
 void SlowDiskWatch::resign_if_slow(const Disk& disk) {
-    if (!disk.speed.is_slow()) resignations_ = 0;
+    if (!disk.speed.is_slow()) resignations_ = marked_intervals_ = 0;
     const Instant now = services_.ports.runtime.now();
     if (!disk.speed.is_slow() || !quorum_.is_active() || resignations_ == kMaxResignations ||
         (resigned_at_ && now < *resigned_at_ + kResignationInterval) ||
@@ -101,6 +103,11 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
     const bool is_compared = services_.node.is_broker && disk.id != Uuid();
     if (is_compared && !metadata::SlowDisks(*quorum_.image()).has(services_.node.id, disk.id))
         return;
+    // Its partitions get other leaders just after the mark. If the node resigned before that is committed, it would
+    // learn of them only after many slow writes, and hold their producers meanwhile.
+    const bool may_elect =
+        ++marked_intervals_ == 1 || quorum_.image()->end < quorum_.raft().log_end();
+    if (is_compared && may_elect && marked_intervals_ <= kMaxElectionIntervals) return;
     ++resignations_;
     resigned_at_ = now;
     services_.log.write(

@@ -54,6 +54,8 @@ private:
     std::map<std::string, Disk> disks_;
     /// While the disk of the metadata log has been slow.
     int resignations_ = 0;
+    /// Those in which it was the active controller, and its disk was marked.
+    int marked_intervals_ = 0;
     std::optional<Instant> resigned_at_;
 };
 

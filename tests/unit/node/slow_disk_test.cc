@@ -157,6 +157,23 @@ TEST_F(SlowDisk, KeepsItsNodeReadyWhileThatResignsAsController) {
     EXPECT_NE(quorum().leader_id, active);
 }
 
+TEST_F(SlowDisk, OfTheActiveControllerLosesItsPartitionsBeforeThatResigns) {
+    boot_all();
+    const int32_t active = quorum().leader_id;
+    create("t", {active, kObserver, (active % 3) + 1});
+    keep_writing(3s);
+    disk(active).faults.slow_under = "/data";
+    while (lines_with("is slow: a commit takes") == 0) {
+        keep_writing(1ms);
+        ASSERT_LT(world_.now(), 60s);
+    }
+    while (lines_with("resigns as the active controller") == 0) {
+        world_.run_for(5ms);
+        ASSERT_LT(world_.now(), 60s);
+    }
+    EXPECT_NE(state("t", active).leader_id, active) << "it still holds the producers";
+}
+
 TEST_F(SlowDisk, IsNotTakenForAHungOneWhenItsNodeRecordsAnElection) {
     // One operation is within the timeout, and the several ones for the quorum's state are not.
     start("ottla.disk.timeout.ms", "2000");
