@@ -174,10 +174,13 @@ std::vector<Condition> NodeState::conditions() const {
         if (pending_upload_bytes > 0 && problem == remote_problems.front())
             problem += fmt::format(" ({:.1f} MiB are not uploaded yet, and stay on the local disk)",
                                    static_cast<double>(pending_upload_bytes) / 1048576);
+        const char* const advice =
+            problem.contains("`ottla ")
+                ? "the node checks again by itself"
+                : "do what this says, or repair the store or the object that it names; "
+                  "the node retries by itself";
         found.push_back(
-            make_condition("remote storage", Verdict::weak, std::move(problem),
-                           "do what this says, or repair the store or the object that it names; "
-                           "the node retries by itself"));
+            make_condition("remote storage", Verdict::weak, std::move(problem), advice));
     }
     const auto warn_if = [&found](int64_t count, std::string_view text, std::string advice) {
         if (count == 0) return;

@@ -154,9 +154,26 @@ class Behind(RestoreCase):
         self.assertLess(max(row["as_of"] for row in rows()), acknowledged_at)
         named = [f"{topic} (10 min, since" for topic in TOPICS]
         wait_until(lambda: all(text in doctor(node) for text in named))
+        self.assertIn("Look for an open transaction with `ottla txn list`", doctor(node))
+        self.assertNotIn("do what this says", doctor(node))
         for shown in (self.dry_run(node), points(node)[-1]["findings"], self.come_back(node)):
             self.assertEqual([text for text in named if text not in shown], [], shown)
         self.assertEqual([consume(node, topic) for topic in TOPICS], [["restored"]] * 3)
+
+    def test_health_points_to_the_command_that_names_more_than_ten_topics(self):
+        node = Broker(*self.settings)
+        clock = with_clock(self, node)
+        self.enterContext(node)
+        transaction = Transaction(node, "open")
+        topics = [f"topic-{number:02}" for number in range(11)]
+        for topic in topics:
+            create(node, topic, [])
+        wait_for_backup(node, *topics)
+        for topic in topics:
+            transaction.write(topic, "undecided")
+        clock.set(600)
+        wait_until(lambda: "and more (`ottla restore FILE --dry-run` names all). Look" in doctor(node))
+        wait_until(lambda: len(set(re.findall(r"topic-\d\d", self.dry_run(node)))) == 11)
 
     def test_a_stuck_partition_is_named_and_holds_groups_back_only_up_to_the_bound(self):
         node = Broker(*self.settings, SMALL)

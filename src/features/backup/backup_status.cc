@@ -31,6 +31,16 @@ Gauge& lag_gauge(Metrics& metrics, std::string_view source) {
         fmt::format("source=\"{}\"", source));
 }
 
+std::string with_remedy(std::string_view finding) {
+    constexpr std::string_view kCut = "...";
+    const bool is_cut = finding.ends_with(kCut);
+    if (is_cut) finding.remove_suffix(kCut.size());
+    return fmt::format(
+        "{}{}. Look for an open transaction with `ottla txn list`, and check the store and "
+        "remote.log.manager.copy.max.bytes.per.second",
+        finding, is_cut ? "and more (`ottla restore FILE --dry-run` names all)" : "");
+}
+
 }  // namespace
 
 bool is_failure(const Error& error) {
@@ -103,9 +113,7 @@ void BackupStatus::update(const remote::RestorePointPtr& newest,
     constexpr size_t kMaxNamedTopics = 10;
     for (const remote::FindingText& line :
          remote::describe_findings(oldest.findings, kMaxNamedTopics))
-        point_problems_.push_back(line.text +
-                                  ". Check the store, open transactions, and "
-                                  "remote.log.manager.copy.max.bytes.per.second");
+        point_problems_.push_back(with_remedy(line.text));
     if (newest && !newest->missing_packs.empty())
         point_problems_.push_back(
             fmt::format("the newest restore point lacks {} object(s), such as {}",
