@@ -15,6 +15,7 @@ from mirror_test import trim
 from mirrors import do, failure, findings, group_states, partition, records, rows, wait_for
 
 HOURLY = "--set sync.interval.ms=3600000"
+UNCHECKED = "The groups here could not be checked against the source"
 
 
 def join_static(node, group, topic):
@@ -278,6 +279,8 @@ class States(TwoSites):
         commit(self.east, "app", "t", 3)
         wait_until(lambda: group_states(self.west) == {"app": "waiting"}, limit=30)
         self.assertEqual(findings(self.west)["group_behind"], ["app"])
+        self.west.restart("kill")
+        wait_until(lambda: "at the source, and that is not yet confirmed here" in said(self.west, "mirror describe m"))
 
     def test_a_promotion_waits_for_a_static_member_to_leave(self):
         join_static(self.west, "app", "t")
@@ -329,9 +332,22 @@ class States(TwoSites):
         wait_until(lambda: group_states(self.west) == {"app": "unknown"})
         self.west.restart("kill")
         wait_until(lambda: overview() == [("stalled", None, True)], limit=20)
+        wait_until(lambda: UNCHECKED in said(self.west, "mirror describe m --groups"))
+        self.assertIn(UNCHECKED, said(self.west, "mirror failover m t"))
         self.east.start()
         wait_for(self.west, "t", lag=0)
         wait_until(lambda: overview() == [("mirroring", 0, False)])
+
+
+class NoTopics(TwoSites):
+    def test_a_switch_does_not_claim_that_topics_are_writable(self):
+        for verb in ("failover", "promote"):
+            do(self.west, f"mirror create {verb} --source {self.east.address} --set topics.include=absent")
+            line = f"mirror {verb} {verb} --all-topics"
+            self.assertIn("has no topics, so --execute would make none writable", said(self.west, line))
+            outcome = said(self.west, line + " --execute")
+            self.assertIn("has no topics, so none was made writable", outcome)
+            self.assertNotIn("are writable", outcome)
 
 
 class DeletedGroups(TwoSites):
@@ -356,6 +372,9 @@ class DeletedGroups(TwoSites):
         wait_until(lambda: group_states(self.west) == stale)
         self.west.restart("kill")
         wait_until(lambda: {**group_states(self.west), "at_start": "stale"} == stale)
+        found = [row for row in rows(self.west, "mirror describe m --findings") if row["kind"] == "group_stale"]
+        self.assertEqual([row["severity"] for row in found], ["loss", "loss"])
+        self.assertIn("`ottla group delete again`", found[0]["cure"])
         do(self.west, "mirror promote m unread --execute")
         refusal = failure(self.west, "mirror promote m t u --execute --timeout-ms 2000")
         self.assertRegex(refusal, "(?s)again. is at offset 2 of u-0 here.*deleted. is at offset 2 of [tu]-0 here")

@@ -23,10 +23,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::string_view kPreviewNote =
-    "this was a preview: add --execute to make these topics writable";
-constexpr std::string_view kSwitchedNote =
-    "the topics are writable: restart their clients with this cluster's address";
+/// The last note of a promotion or failover that has met no obstacle.
+std::string outcome_note(const MirrorView& view, bool has_switched) {
+    if (view.topics.empty())
+        return fmt::format(
+            "mirror {} has no topics, so {}", view.name,
+            has_switched
+                ? "none was made writable, and it takes no new ones until you set topics.include "
+                  "again"
+                : "--execute would make none writable: check topics.include and topics.exclude");
+    return has_switched
+               ? "the topics are writable: restart their clients with this cluster's address"
+               : "this was a preview: add --execute to make these topics writable";
+}
 
 /// Not an obstacle, because waiting would not help.
 Status check_no_late_writes(const Findings& findings) {
@@ -388,7 +397,7 @@ Task<Status> Commands::promote(const Definition& mirror, const Command& command,
         report.note(fmt::format(
             "{} partition(s) could not be checked for further records at the source", unknown));
     if (!report.has_obstacle())
-        report.note(std::string(command.executes || is_repeated ? kSwitchedNote : kPreviewNote));
+        report.note(outcome_note(found.view, command.executes || is_repeated));
     co_return Status();
 }
 
@@ -439,8 +448,7 @@ Task<Status> Commands::fail_over(const Definition& mirror,
         if (!skipped) report.note(skipped.error().detail);
     }
     report.add_partitions(found.view);
-    if (!report.has_obstacle())
-        report.note(std::string(command.executes ? kSwitchedNote : kPreviewNote));
+    if (!report.has_obstacle()) report.note(outcome_note(found.view, command.executes));
     co_return Status();
 }
 

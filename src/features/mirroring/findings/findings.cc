@@ -346,7 +346,9 @@ private:
                      std::string_view consequence) {
         // The source goes on until a failover, so even the newest reading is not the last word.
         constexpr Duration kMaxAge = 90s;
-        if (!is_for(Purpose::fail_over) && (!since || view_.now - *since < kMaxAge)) return;
+        const bool is_overdue =
+            since ? view_.now - *since >= kMaxAge : sync_.problems.contains(kTheSource);
+        if (!is_for(Purpose::fail_over) && !is_overdue) return;
         const int64_t age_ms = since ? (view_.now - *since) / 1ms : -1;
         const auto date_of = [this](Instant at) {
             return format_date_time(WallTime{view_.wall_time.value() - ((view_.now - at) / 1ms)});
@@ -371,9 +373,15 @@ private:
                     "a failover gives up what has not arrived, so a transaction can survive in "
                     "part");
         if (view_.copies_groups)
-            add_unknown("unknown_offsets", "the source's group offsets", sync_.groups_read_at,
-                        "after a failover, consumers repeat what they have read since, as far as "
-                        "it is not deleted, and a newer group has no offsets");
+            add_unknown(
+                "unknown_offsets", "the source's group offsets", sync_.groups_read_at,
+                fmt::format(
+                    "after a failover, consumers repeat what they have read since, as far as "
+                    "it is not deleted, and a newer group has no offsets. {}",
+                    sync_.groups_read_at
+                        ? "A group that the source has deleted since keeps its offsets here"
+                        : "The groups here could not be checked against the source, so any that it "
+                          "has deleted keeps its offsets: see `ottla group list`"));
         if (is_for(Purpose::fail_over))
             add_unknown("unknown_settings", "changes of the source's settings, ACLs and schemas",
                         sync_.topics_read_at, "a failover leaves them behind");

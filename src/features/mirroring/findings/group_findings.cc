@@ -17,10 +17,19 @@ std::string both_offsets(const TopicView& topic,
                          Offset theirs,
                          const GroupStatus& group) {
     const Offset ours = position_in(*group.stored, key);
-    std::string here = group.is_stored_exact ? "has none" : "at an older one or none";
+    std::string here = group.is_stored_exact ? "has none" : "that is not yet confirmed";
     if (ours != kNoOffset) here = fmt::format("at {}", ours.value());
     return fmt::format("is at offset {} of {}-{} at the source, and {} here", theirs.value(),
                        topic.name, key.index.value(), here);
+}
+
+/// A name that a shell would interpret is left for the user to quote.
+std::string delete_command(std::string_view id) {
+    constexpr std::string_view kPlain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:/@";
+    const bool is_plain = !id.empty() && id.size() <= kMostOfValue && !id.starts_with('-') &&
+                          id.find_first_not_of(kPlain) == std::string_view::npos;
+    return fmt::format("`ottla group delete {}`", is_plain ? id : "GROUP");
 }
 
 class GroupFinder {
@@ -86,10 +95,10 @@ private:
              Severity severity,
              const char* kind,
              std::string_view text,
-             const char* cure = "") {
+             std::string_view cure = "") {
         if (!text.empty())
-            found_.push_back(
-                {severity, kind, fmt::format("group {} {}", in_quotes(id), text), cure, "", id});
+            found_.push_back({severity, kind, fmt::format("group {} {}", in_quotes(id), text),
+                              std::string(cure), "", id});
     }
 
     void add_ahead(const std::string& id, std::string_view where) {
@@ -150,18 +159,24 @@ private:
             is_named = copy.topic->is_named;
             if (is_named) break;
         }
-        add(id, switches && is_named && !group.has_expired ? Severity::loss : Severity::note,
-            finding_kind::kGroupStale, text,
-            "unless it should resume there, run `ottla group delete` here; the offsets that the "
-            "source has in mirrored topics are then copied again");
+        if (text.empty()) return;
+        // It is no reason to refuse `--adopt`.
+        const bool is_loss = is_named && !group.has_expired && view_.purpose != Purpose::set_up;
+        add(id, is_loss ? Severity::loss : Severity::note, finding_kind::kGroupStale, text,
+            fmt::format("unless it should resume there, run {} here; the offsets that the source "
+                        "has in mirrored topics are then copied again",
+                        delete_command(id)));
     }
 
     void check_moved(const std::string& id, const GroupStatus& group) {
         if (const std::string kept = view_.purpose == Purpose::promote ? kept_offset(group) : "";
             !kept.empty())
-            return add(id, Severity::loss, finding_kind::kGroupNotCopied, kept,
-                       "stop its members here, wait for the session of a static one to end, and "
-                       "run `ottla group delete` here, so that the source's offsets are copied");
+            return add(
+                id, Severity::loss, finding_kind::kGroupNotCopied, kept,
+                fmt::format(
+                    "stop its members here, wait for the session of a static one to end, and "
+                    "run {} here, so that the source's offsets are copied",
+                    delete_command(id)));
         const bool reads_copy = std::ranges::any_of(*group.at_source, [&](const auto& one) {
             return copied_.contains(one.first.topic_id);
         });
@@ -172,8 +187,9 @@ private:
             "skips what lies between them and the source's",
             view_.purpose == Purpose::fail_over
                 ? "if that was a test, reset its offsets before it starts"
-                : "if that was a test, stop it and run `ottla group delete` here while the source "
-                  "is reachable");
+                : fmt::format("if that was a test, stop it and run {} here while the source "
+                              "is reachable",
+                              delete_command(id)));
     }
 
     /// An offset of a moved group that is not the source's, and is not explained by the group's progress here.
