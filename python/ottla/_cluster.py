@@ -48,10 +48,12 @@ def _topic_options(topics: Mapping[str, int] | Iterable[str]) -> list[str]:
         topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
     elif isinstance(topics, str):
         topics = [topics]
-    return [word for topic in topics for word in ("--topic", topic)]
+    return [word for topic in topics for word in ("--topic", str(topic))]
 
 
 def _override_options(overrides: Mapping[str, str | int | float | bool]) -> list[str]:
+    if not isinstance(overrides, Mapping) or any(isinstance(value, (list, tuple)) for value in overrides.values()):
+        raise ClusterError('overrides must map settings to single values, as in {"log.cleanup.policy": "compact"}')
     texts = {key: str(value).lower() if isinstance(value, bool) else value for key, value in overrides.items()}
     return [word for key, text in texts.items() for word in ("--override", f"{key}={text}")]
 
@@ -195,7 +197,8 @@ class Cluster:
         raise ClusterError(f"the sandbox has ended with exit code {code}\n{_tail(self._errors)}".strip())
 
     def _request(self, command: str, **fields: object) -> dict[str, Any]:
-        line = json.dumps({"command": command} | {key: value for key, value in fields.items() if value is not None})
+        given = {key: value for key, value in fields.items() if value is not None}
+        line = json.dumps({"command": command} | given, default=lambda _: {})  # The sandbox refuses the wrong type.
         with self._lock:
             if self.closed:
                 raise ClusterError("the cluster is closed")

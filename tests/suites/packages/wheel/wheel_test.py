@@ -104,6 +104,16 @@ class BareRoot(unittest.TestCase):
         self.inside("python", "restart.py")
         self.assertEqual(list(self.work.glob("ottla-sandbox*")), [])
 
+    def test_an_argument_of_a_wrong_type_gets_a_message(self):
+        for call, message in {
+            "(cluster := Cluster()).kill(cluster.nodes[0])": '"node" must be an integer from 1 to 1',
+            "Cluster(overrides=['num.partitions=2'])": "overrides must map settings",
+            "Cluster(overrides={'log.cleanup.policy': ['compact']})": "overrides must map settings",
+            "Cluster(topics=[('orders', 3)])": "a topic name has",
+        }.items():
+            script = f"from ottla import *\ntry: {call}\nexcept ClusterError as error: print(error)"
+            self.assertIn(message, self.inside("python", "-c", script))
+
     def test_tls_works_without_openssls_folders(self):
         certificate = "-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost"
         run("sh", "-ec", f"cd {self.work}; openssl req {certificate} -keyout key -out ca.pem; cat key ca.pem >node.pem")
