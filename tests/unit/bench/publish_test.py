@@ -47,5 +47,15 @@ class Tables(unittest.TestCase):
             self.assertEqual([line.partition(":")[0] for line in lines], verdicts)
 
 
+class Published(unittest.TestCase):
+    def test_the_pages_and_the_plot_are_those_of_the_baseline(self):
+        baseline = Results.load(publish.BASELINE)
+        pages = [path.read_text(encoding="utf-8") for path in publish.PAGES]
+        self.assertEqual(pages, [publish.filled(page, baseline) for page in pages])
+        self.assertEqual(publish.PLOT.read_text(encoding="utf-8"), publish.plot.draw(baseline))
+        markers = [marked[2] for marked in publish.MARKED.finditer("".join(pages))]
+        self.assertCountEqual(markers, list(publish.parts(baseline)))
+
+
 if __name__ == "__main__":
     unittest.main()
