@@ -11,7 +11,8 @@ from load_generator import Failed, Figures, replicas_from
 from stage import DEFAULT_SECONDS, Stage, Step
 
 LARGE_BATCHES = "--batch-bytes 64000 --record-bytes 1000"
-WHOLE_TOPIC = "--connections 1 --in-flight 1 --once --seconds 120"
+# With one large fetch at a time, Kafka is mostly idle, and slower than under its own consumer.
+WHOLE_TOPIC = "--connections 1 --in-flight 8 --once --seconds 120"
 
 
 def cpu_per_gigabyte(figures: Figures) -> float:
@@ -94,7 +95,7 @@ def large(stage: Stage) -> Figures:
     """64 KB batches to 8 partitions with 1 MB in flight, and then the first read of them"""
     with stage.topic(8) as topic:
         figures = saturate(stage, topic, 8)
-        return figures | {"read_mb_s": stage.load(f"consume {topic} {WHOLE_TOPIC}")["mb_per_s"]}
+        return figures | {"read_mb_s": stage.load(f"fetch {topic} {WHOLE_TOPIC}")["mb_per_s"]}
 
 
 def many(stage: Stage) -> Figures:
@@ -125,7 +126,7 @@ def read_repeatedly(stage: Stage, topic: str, consumers: int) -> Figures:
     generator, meter = stage.bench.generator, stage.meter()
     read = seconds = 0.0
     while seconds < stage.bench.seconds / 2:
-        loads = [generator.start(stage.nodes[0], f"consume {topic} {WHOLE_TOPIC}") for _ in range(consumers)]
+        loads = [generator.start(stage.nodes[0], f"fetch {topic} {WHOLE_TOPIC}") for _ in range(consumers)]
         found = [generator.finish(load) for load in loads]
         read += sum(one["bytes"] for one in found)
         seconds += max(one["seconds"] for one in found)
@@ -139,7 +140,7 @@ def cached_topic(stage: Stage) -> Iterator[str]:
         stage.load(f"fill {topic} {LARGE_BATCHES} --records {stage.bench.records(1_500_000)} --seconds 120")
         stage.sync()
         with stage.cached():
-            stage.load(f"consume {topic} {WHOLE_TOPIC}")
+            stage.load(f"fetch {topic} {WHOLE_TOPIC}")
             yield topic
 
 
