@@ -154,8 +154,9 @@ class Behind(RestoreCase):
         self.assertLess(max(row["as_of"] for row in rows()), acknowledged_at)
         named = [f"{topic} (10 min, since" for topic in TOPICS]
         wait_until(lambda: all(text in doctor(node) for text in named))
-        self.assertIn("Look for an open transaction with `ottla txn list`", doctor(node))
-        self.assertNotIn("do what this says", doctor(node))
+        # After the clock's step, the age of the newest point may be a second problem, with a remedy of its own.
+        remedy = r"Look for an open transaction with `ottla txn list`.*\n *fix: the node checks again by itself"
+        wait_until(lambda: re.search(remedy, doctor(node)))
         for shown in (self.dry_run(node), points(node)[-1]["findings"], self.come_back(node)):
             self.assertEqual([text for text in named if text not in shown], [], shown)
         self.assertEqual([consume(node, topic) for topic in TOPICS], [["restored"]] * 3)
