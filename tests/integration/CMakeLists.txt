@@ -20,6 +20,7 @@ foreach(name ${names})
         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
         ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
-set_tests_properties(integration_extreme_requests integration_large_records PROPERTIES TIMEOUT 900)
+set_tests_properties(integration_extreme_requests integration_large_records integration_mirror_groups
+    integration_restore_findings PROPERTIES TIMEOUT 900)
 # Its nodes judge the disk by their own commits, which another test's writes would prolong.
 set_tests_properties(integration_slow_disk PROPERTIES RUN_SERIAL TRUE)
