@@ -281,8 +281,9 @@ Task<Status> RaftDriver::perform(RaftOutput output, uint64_t promises) {
     }
     if (output.truncate_to) CO_TRY_STATUS(co_await truncate(*output.truncate_to));
     if (output.install) CO_TRY_STATUS(co_await install(*std::move(output.install)));
-    if (!output.append.empty()) CO_TRY_STATUS(co_await append(std::move(output.append)));
+    // What is committed is durable here already, so it does not wait for the next write.
     if (output.high_watermark) begin_applying(*output.high_watermark);
+    if (!output.append.empty()) CO_TRY_STATUS(co_await append(std::move(output.append)));
     co_return Status();
 }
 

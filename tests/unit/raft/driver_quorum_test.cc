@@ -242,6 +242,18 @@ TEST_F(SlowVoter, LeadsUntilTheOthersAreAMajority) {
     EXPECT_FALSE(commit(first));
 }
 
+TEST_F(SlowVoter, AppliesACommitWhileItWritesTheNextBatch) {
+    const size_t first = leader();
+    wait(1s);
+    slow_down(first, 200ms);
+    const auto earlier = propose(first);
+    wait(10ms);
+    const auto later = propose(first);
+    ASSERT_TRUE(earlier && later);
+    EXPECT_TRUE(bench_.run(members_[first].driver->wait_committed(*earlier)));
+    EXPECT_EQ(raft(first).high_watermark(), earlier->end) << "it has waited for the later batch";
+}
+
 TEST_F(SlowVoter, ElectsALeaderInOneEpoch) {
     for (const size_t place : {1UZ, 2UZ}) {
         const size_t first = leader();

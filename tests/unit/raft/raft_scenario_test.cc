@@ -285,10 +285,10 @@ private:
         if (output.leadership) said += describe(*output.leadership);
         if (output.truncate_to)
             said += fmt::format("cut the log to {}\n", output.truncate_to->value());
-        for (const Buffer& batch : output.append) said += describe(batch);
         if (output.high_watermark) {
             said += fmt::format("apply up to {}\n", output.high_watermark->value());
         }
+        for (const Buffer& batch : output.append) said += describe(batch);
         return said.empty() ? "nothing\n" : said;
     }
 
