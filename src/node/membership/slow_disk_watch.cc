@@ -32,6 +32,19 @@ int32_t whole_ms(Duration span) {
                           std::numeric_limits<int32_t>::max()));
 }
 
+/// Whether the broker still leads a partition from a marked disk, although another replica is in sync.
+bool has_leaders_to_move(const metadata::MetadataImage& image, BrokerId broker) {
+    const metadata::SlowDisks slow_disks(image);
+    for (const auto& [id, topic] : image.topics_by_id) {
+        for (const auto& [index, partition] : topic->partitions) {
+            if (partition->leader == broker && partition->isr.size() > 1 &&
+                slow_disks.has_replica(*partition, broker))
+                return true;
+        }
+    }
+    return false;
+}
+
 }  // namespace
 
 SlowDiskWatch::SlowDiskWatch(const broker::Services& services,
@@ -105,9 +118,9 @@ void SlowDiskWatch::resign_if_slow(const Disk& disk) {
         return;
     // Its partitions get other leaders just after the mark. If the node resigned before that is committed, it would
     // learn of them only after many slow writes, and hold their producers meanwhile.
-    const bool may_elect =
-        ++marked_intervals_ == 1 || quorum_.image()->end < quorum_.raft().log_end();
-    if (is_compared && may_elect && marked_intervals_ <= kMaxElectionIntervals) return;
+    if (is_compared && ++marked_intervals_ <= kMaxElectionIntervals &&
+        has_leaders_to_move(*quorum_.image(), services_.node.id))
+        return;
     ++resignations_;
     resigned_at_ = now;
     services_.log.write(

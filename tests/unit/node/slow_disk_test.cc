@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A slow disk together with other features. The scenario `slow-disk` has the rest.
+#include "node/membership/disk_speed.h"
 #include "protocol/elect_leaders.h"
 #include "tests/unit/http/http_client.h"
 #include "tests/unit/node/cluster_world.h"
@@ -172,6 +173,20 @@ TEST_F(SlowDisk, OfTheActiveControllerLosesItsPartitionsBeforeThatResigns) {
         ASSERT_LT(world_.now(), 60s);
     }
     EXPECT_NE(state("t", active).leader_id, active) << "it still holds the producers";
+}
+
+TEST_F(SlowDisk, OfTheActiveControllerDoesNotWaitForOtherChangesBeforeThatResigns) {
+    boot_all();
+    const int32_t active = quorum().leader_id;
+    create("t", {kObserver, active, (active % 3) + 1});
+    keep_writing(3s);
+    disk(active).faults.slow_under = "/data";
+    while (lines_with("is slow: its replicas leave") == 0) {
+        keep_writing(1ms);
+        ASSERT_LT(world_.now(), 60s);
+    }
+    world_.run_for(node::DiskSpeed::kInterval);
+    EXPECT_EQ(lines_with("resigns as the active controller"), 1);
 }
 
 TEST_F(SlowDisk, IsNotTakenForAHungOneWhenItsNodeRecordsAnElection) {
