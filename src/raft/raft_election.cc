@@ -244,6 +244,11 @@ VoteAnswer Raft::vote(Instant now, const VoteRequest& request) {
         // The candidate has at least as good a chance as this node.
         deadline_ = now_ + election_timeout();
     }
+    // Two voters that grant each other's pre-votes would split the votes, so the greater id withdraws.
+    if (answer.granted && role_ == Role::prospective && request.candidate.id < self_.id) {
+        become(Role::unattached, state_);
+        deadline_ = now_ + turn() + pause(kTurn);
+    }
     answer.leader = known_leader();
     return answer;
 }
