@@ -40,14 +40,27 @@ HOUR_MS = 3_600_000
 
 
 class Cluster(LocalCluster):
-    """With the members that ShareWorkload uses."""
+    """With the members that ShareWorkload and chaos.under_workload use."""
+
+    topic_settings = TIERED
 
     @property
     def bootstrap(self):
         return self.address
 
     def create_topic(self, topic, partitions, configs=(), replicas=None):
-        create(self, topic, [*TIERED, "segment.ms=2000", *map("=".join, dict(configs).items())], partitions)
+        settings = [*self.topic_settings, "segment.ms=2000", *map("=".join, dict(configs).items())]
+        create(self, topic, settings, partitions)
+
+    def wait_in_sync(self, topic):
+        wait_until(lambda: all(len(one["isr_ids"]) == len(self.nodes) for one in ask(self, "topic", "describe", topic)))
+
+    def restore_leaders(self):
+        def preferred_replicas_lead():
+            cli(self, "topic", "elect-leaders", check=False)
+            return all(one["leader"] == one["replica_ids"][0] for one in ask(self, "topic", "describe"))
+
+        wait_until(preferred_replicas_lead)
 
 
 @unittest.skipUnless(old_release.is_at_least("0.3.0"), "older releases lack these features")
@@ -121,16 +134,12 @@ class FeaturesInUse(unittest.TestCase):
                 self.assert_has_orders(drill)
 
     def roll(self, program, workload):
-        def preferred_replicas_lead():
-            cli(self.cluster, "topic", "elect-leaders", check=False)
-            return all(one["leader"] == one["replica_ids"][0] for one in ask(self.cluster, "topic", "describe"))
-
         for node in self.cluster.nodes:
             print(f"node {node.number} becomes {program}", flush=True)
             use(node, program).restart("stop")
             self.assertTrue(os.path.samefile(f"/proc/{node.process.pid}/exe", program))
             wait_until(lambda: set(states(self.cluster).values()) == {"good"})
-            wait_until(preferred_replicas_lead)
+            self.cluster.restore_leaders()
             self.use_each_feature(workload)
 
     def use_and_undo_new_features(self):

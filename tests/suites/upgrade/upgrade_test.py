@@ -51,6 +51,12 @@ def wait_for_progress(one):
     )
 
 
+def note_transaction_errors(one):
+    for log in ("java.log", "librdkafka.log"):
+        errors = TRANSACTION_ERROR.findall((one.folder / log).read_text(errors="replace"))
+        one.anomalies += [Anomaly("transaction error", error) for error in errors]
+
+
 def restore_leaders(cluster):
     """A restarted node leads nothing. This makes it a leader and a coordinator, with the others as followers."""
 
@@ -89,9 +95,7 @@ class RollingUpgrade(unittest.TestCase):
             wait_for_progress(one)
             for program in (OTTLA, OLD, OTTLA):
                 roll(one, program, controller_first)
-            for log in ("java.log", "librdkafka.log"):
-                errors = TRANSACTION_ERROR.findall((one.folder / log).read_text(errors="replace"))
-                one.anomalies += [Anomaly("transaction error", error) for error in errors]
+            note_transaction_errors(one)
 
         self.assertNotEqual(run(OLD, "version").stdout, run(OTTLA, "version").stdout)
         with nodes.Cluster((Node,) * nodes.COUNT) as cluster:
