@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Settings of the resources that are neither brokers nor topics: groups (KIP-848, KIP-932, KIP-1071) and
 // subscriptions to the metrics of clients (KIP-714). They exist in the cluster's metadata only; the rows are
-// in settings_resources.cc. pure
+// in base/settings/resources.cc. pure
 #pragma once
 
 #include <cstdint>

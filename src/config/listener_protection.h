@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What protects a listener, as the configuration says it: its protocol (listener.security.protocol.map), the SASL
 // mechanisms with the users that stand in the configuration, and what its certificates say about principals. Key stores
-// are files, and read when the node starts (node/key_files.h).
+// are files, and read when the node starts (node/listeners/certificates.h).
 // pure
 #pragma once
 

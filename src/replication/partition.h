@@ -3,7 +3,7 @@
 //
 //   leader     partition.cc: appends and waits;  partition_read.cc: consumers and followers read
 //   follower   partition_follower.cc: what a leader sends is kept as it is, and where its log parts from
-//              ours, ours is cut. Whoever fetches (broker/replica_fetchers.h) brings it here
+//              ours, ours is cut. Whoever fetches (features/followers/replica_fetcher.h) brings it here
 //
 // Roles change in memory, at once. Only a cut that is under way is waited for: this replica leads, and is
 // asked, when it is over.

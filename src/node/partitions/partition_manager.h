@@ -9,7 +9,7 @@
 //   2. every shard is shown the image and the settings that act at it
 //   3. files follow behind, while later changes are applied: logs of partitions that are gone are deleted,
 //      those that were found or have to wait for a name are opened (name_turns.h). Whoever asks for such
-//      a partition waits for it a little (features/produce/appends.h)
+//      a partition waits for it a little (shard/partition_table.h)
 // The first image alone waits for its files: a broker that is starting serves nobody yet.
 //
 // The log of a deleted topic, and one that the metadata does not explain, is set aside (trash.h). A new replica takes

@@ -6,7 +6,7 @@
 //   target assignment  who should read what, computed for one group epoch (the assignment epoch)
 //   member epoch       the assignment epoch that a member has caught up with
 //
-// It is changed by `replay` only; consumer_turn.h decides what is written.
+// It is changed by `replay` only; consumer_change.h decides what is written.
 // Invariants: a partition has one owner at a time, who is its owner until it has said that it stopped
 // reading (`revoking`); an instance id names one member.
 // pure
