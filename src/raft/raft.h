@@ -11,8 +11,8 @@
 //             3. leadership       somebody else leads, or nobody: tell whoever acts on it
 //             4. truncate_to      another leader's records win: the log ends here now
 //             5. install          a snapshot from the leader takes the place of the whole log; then persisted(end)
-//             6. append           write and sync these batches, then call persisted(end)
-//             7. high_watermark   everything below it is committed: apply it
+//             6. high_watermark   everything below it is committed: apply it
+//             7. append           write and sync these batches, then call persisted(end)
 //             8. next_deadline    call tick() no later
 //             and notes: what the person who runs this node should know
 //
@@ -86,8 +86,8 @@ struct RaftOutput {
     std::optional<Leadership> leadership;
     std::optional<Offset> truncate_to;
     std::optional<FetchedSnapshot> install;
-    std::vector<Buffer> append;
     std::optional<Offset> high_watermark;
+    std::vector<Buffer> append;
     Instant next_deadline = kNever;
     std::vector<std::string> notes;
 
