@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Record batch v2, the one unit of data: what producers send, segments store and consumers receive.
 //
-//    0  base offset       i64 |            27  base timestamp  i64   first record, or delete
-//    horizon 8  length            i32 | bytes      35  max timestamp   i64
+//    0  base offset       i64 |            27  base timestamp  i64   first record, or delete horizon
+//    8  length            i32 | bytes      35  max timestamp   i64
 //   12  leader epoch      i32 | behind 12  43  producer id     i64   -1: none
 //   16  magic             i8  | = 2        51  producer epoch  i16
 //   17  crc               u32 | of 21..    53  base sequence   i32   -1: none
