@@ -31,16 +31,6 @@ Gauge& lag_gauge(Metrics& metrics, std::string_view source) {
         fmt::format("source=\"{}\"", source));
 }
 
-std::string with_remedy(std::string_view finding) {
-    constexpr std::string_view kCut = "...";
-    const bool is_cut = finding.ends_with(kCut);
-    if (is_cut) finding.remove_suffix(kCut.size());
-    return fmt::format(
-        "{}{}. Look for an open transaction with `ottla txn list`, and check the store and "
-        "remote.log.manager.copy.max.bytes.per.second",
-        finding, is_cut ? "and more (`ottla restore FILE --dry-run` names all)" : "");
-}
-
 }  // namespace
 
 bool is_failure(const Error& error) {
@@ -111,9 +101,12 @@ void BackupStatus::update(const remote::RestorePointPtr& newest,
         point_problems_.push_back(
             fmt::format("this node has seen no new restore point for {} s", point_age_.value()));
     constexpr size_t kMaxNamedTopics = 10;
+    constexpr std::string_view kMore = "and more (`ottla restore FILE --dry-run` names all)";
     for (const remote::FindingText& line :
-         remote::describe_findings(oldest.findings, kMaxNamedTopics))
-        point_problems_.push_back(with_remedy(line.text));
+         remote::describe_findings(oldest.findings, kMaxNamedTopics, kMore))
+        point_problems_.push_back(line.text +
+                                  ". Look for an open transaction with `ottla txn list`, and check "
+                                  "the store and remote.log.manager.copy.max.bytes.per.second");
     if (newest && !newest->missing_packs.empty())
         point_problems_.push_back(
             fmt::format("the newest restore point lacks {} object(s), such as {}",

@@ -288,7 +288,8 @@ void judge_group(const std::string& name,
 }
 
 std::vector<FindingText> describe_findings(std::span<const BackupFinding> findings,
-                                           size_t max_names) {
+                                           size_t max_names,
+                                           std::string_view more) {
     std::map<std::pair<FindingKind, std::string_view>, std::map<std::string, FindingSubject>> all;
     for (const BackupFinding& finding : findings) {
         const bool is_single = has_own_reason(finding.kind);
@@ -322,7 +323,7 @@ std::vector<FindingText> describe_findings(std::span<const BackupFinding> findin
             const size_t end = std::min(first + kNamesPerLine, shown);
             std::vector<std::string> names;
             for (size_t i = first; i < end; ++i) names.push_back(subjects[i]->text());
-            if (end == shown && shown < subjects.size()) names.emplace_back("...");
+            if (end == shown && shown < subjects.size()) names.emplace_back(more);
             const std::string list = fmt::format("{}", fmt::join(names, ", "));
             lines.push_back({fmt::format("{}: {}", sentence, list),
                              fmt::format("{}: {}", label, list),

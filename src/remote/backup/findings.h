@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "remote/backup/coverage.h"
@@ -133,9 +134,10 @@ struct FindingText {
     bool is_warning = true;
 };
 /// One sentence for each kind and reason, which names the worst `max_names` subjects. It is repeated
-/// for every 20 names, so that no line is cut off.
+/// for every 20 names, so that no line is cut off. `more` ends a list that leaves subjects out.
 std::vector<FindingText> describe_findings(std::span<const BackupFinding> findings,
-                                           size_t max_names);
+                                           size_t max_names,
+                                           std::string_view more = "...");
 /// Such as "3 h 5 min".
 std::string age_text(int64_t ms);
 
