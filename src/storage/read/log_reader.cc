@@ -27,6 +27,17 @@ size_t count_entries(const auto& index, auto is_before) {
     return low;
 }
 
+/// Reads without the ReadCache. `piece_bytes`: how much to read, if an index tells that.
+Task<Result<LogSlice>> read_uncached(const ReadContext& log,
+                                     Wanted wanted,
+                                     std::optional<size_t> piece_bytes) {
+    ColdRead reading(log, wanted);
+    if (piece_bytes) reading.set_piece_bytes(*piece_bytes);
+    auto slice = co_await reading.run();
+    if (!slice) reading.report_unreadable(slice.error());
+    co_return slice;
+}
+
 /// Reads from `from` on. It expects that to lie between these positions of its segment.
 Task<Result<LogSlice>> read_between(const ReadContext& log,
                                     Offset from,
@@ -35,11 +46,7 @@ Task<Result<LogSlice>> read_between(const ReadContext& log,
     constexpr uint64_t kMinBytes = 16UZ * 1024;
     const size_t bytes =
         std::clamp<uint64_t>(end - std::min(begin, end), kMinBytes, 2 * kScanBytes);
-    ColdRead reading(log, {from, log.view.end(), bytes, true});
-    reading.set_piece_bytes(bytes);
-    auto slice = co_await reading.run();
-    if (!slice) reading.report_unreadable(slice.error());
-    co_return slice;
+    return read_uncached(log, {from, log.view.end(), bytes, true}, bytes);
 }
 
 /// Whether its first batch begins at `offset` or earlier.
@@ -137,10 +144,7 @@ Task<Result<LogSlice>> LogReader::read_cold(Wanted wanted, bool is_fetch) {
     const Gate::Pass pass = log_.users.enter();
     if (is_fetch && log_.view.usable() && log_.view.is_cold(wanted.from))
         co_return co_await read_cache_.read(log_, wanted);
-    ColdRead reading(log_, wanted);
-    auto slice = co_await reading.run();
-    if (!slice) reading.report_unreadable(slice.error());
-    co_return slice;
+    co_return co_await read_uncached(log_, wanted, std::nullopt);
 }
 
 void LogReader::prefetch(const Wanted& wanted) {

@@ -48,12 +48,15 @@ private:
     bool right_ = true;
 };
 
-/// The segment is closed, but the checkpoint that syncs it is still to come.
-bool awaits_sync(const LogState& log, Offset base) {
+/// A closed segment is synced by a later checkpoint.
+enum class SegmentStage : uint8_t { active_or_gone, awaits_sync, synced };
+
+SegmentStage stage_of(const LogState& log, Offset base) {
     const size_t next = log.segments().index_of(base) + 1;
-    return log.usable() && next < log.segments().size() &&
-           log.segments()[next - 1]->base() == base &&
-           log.segments()[next]->base() > log.ends().synced();
+    if (next >= log.segments().size() || log.segments()[next - 1]->base() != base)
+        return SegmentStage::active_or_gone;
+    return log.segments()[next]->base() > log.ends().synced() ? SegmentStage::awaits_sync
+                                                              : SegmentStage::synced;
 }
 
 }  // namespace
@@ -91,7 +94,7 @@ Task<> Scrubber::look_at_noted() {
         noted_.pop_front();
         LogInstance* const log = logs_.find(instance);
         if (log == nullptr || log->state().is_copy()) continue;
-        if (awaits_sync(log->state(), base)) {
+        if (log->state().usable() && stage_of(log->state(), base) == SegmentStage::awaits_sync) {
             // Those behind it are newer, so they wait for the next tick too.
             noted_.emplace_back(instance, base);
             co_return;
@@ -130,12 +133,10 @@ Task<> Scrubber::look_at_log(uint64_t instance) {
 }
 
 Task<> Scrubber::look_at(LogInstance& log, Offset base) {
+    if (stage_of(log.state(), base) != SegmentStage::synced) co_return;
     const size_t index = log.state().segments().index_of(base);
     const std::shared_ptr<Segment> segment = log.state().segments()[index];
-    const bool closed = index + 1 < log.state().segments().size() && segment->base() == base &&
-                        segment->indexes().is_finished() &&
-                        log.state().segments()[index + 1]->base() <= log.state().ends().synced();
-    if (!closed || segment->size() == 0) co_return;
+    if (!segment->indexes().is_finished() || segment->size() == 0) co_return;
     // A file that cannot be read now is read in the next pass; readers say what is wrong with it.
     static_cast<void>(co_await read(log, segment));
 }

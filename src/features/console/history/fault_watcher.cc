@@ -31,11 +31,10 @@ bool is_full(const DiskSpace& space, int64_t reserve_bytes) {
     const auto bytes = [](uint64_t count) {
         return static_cast<int64_t>(std::min<uint64_t>(count, INT64_MAX));
     };
-    const auto condition = health::judge_disk({.directory = {},
-                                               .total_bytes = bytes(space.size),
-                                               .free_bytes = bytes(space.free),
-                                               .reserve_bytes = reserve_bytes});
-    return condition && health::severity_of(*condition) == health::Verdict::broken;
+    return health::is_full({.directory = {},
+                            .total_bytes = bytes(space.size),
+                            .free_bytes = bytes(space.free),
+                            .reserve_bytes = reserve_bytes});
 }
 
 }  // namespace
