@@ -53,6 +53,25 @@ TEST(OpenOffsets, LastUntilTheLastOfTheirTransactionsOrATombstone) {
     EXPECT_FALSE(offsets.has_open("g", "t", 0) || offsets.has_open("h", "t", 5));
 }
 
+TEST(OpenOffsets, CountAsMemoryUntilTheirTransactionEnds) {
+    const std::string group(10'000, 'g');
+    protocol::OffsetCommitValue value;
+    value.metadata = std::string(1000, 'm');
+    coordinator::GroupOffsets open;
+    coordinator::GroupOffsets plain;
+    for (int32_t i = 0; i < 200; ++i) {
+        open.put({Offset{i}, ProducerId{1}}, {group, "t", i % 100}, value);
+        open.put({Offset{i}, ProducerId{2}}, {group, "t", i % 100}, value);
+        plain.put({Offset{i}, kNoProducer}, {group, "t", i % 100}, value);
+    }
+    EXPECT_GT(open.memory_bytes(), 2 * plain.memory_bytes());
+    EXPECT_LT(open.memory_bytes(), 3 * plain.memory_bytes());
+    for (auto* offsets : {&open, &plain}) offsets->remove({Offset{200}}, {group, "t", 0});
+    open.end_transaction({Offset{201}, ProducerId{1}}, /*committed=*/true);
+    open.end_transaction({Offset{202}, ProducerId{2}}, /*committed=*/false);
+    EXPECT_EQ(open.memory_bytes(), plain.memory_bytes());
+}
+
 metadata::MetadataImage with_configs(int count) {
     const auto values = std::make_shared<const metadata::ConfigValues>(
         metadata::ConfigValues{{"retention.ms", "-1"}});

@@ -20,12 +20,28 @@ CommittedOffset stored(const RecordPlace& place, const protocol::OffsetCommitVal
     return offset;
 }
 
-/// True when something was there. Takes what became empty with it.
-bool erase(GroupOffsets::ByTopic& topics, const std::string& topic, int32_t partition) {
+/// Removes a partition's entry, and its topic if that becomes empty. The result is empty if there was none.
+template <class Value>
+std::map<int32_t, Value>::node_type take_partition(
+    std::map<std::string, std::map<int32_t, Value>, std::less<>>& topics,
+    const std::string& topic,
+    int32_t partition) {
     const auto found = topics.find(topic);
-    if (found == topics.end() || found->second.erase(partition) == 0) return false;
+    if (found == topics.end()) return {};
+    auto entry = found->second.extract(partition);
     if (found->second.empty()) topics.erase(found);
-    return true;
+    return entry;
+}
+
+/// Without the offsets' metadata.
+template <class Value>
+size_t topics_bytes(const std::map<std::string, std::map<int32_t, Value>, std::less<>>& topics) {
+    size_t bytes = 0;
+    for (const auto& [topic, partitions] : topics) {
+        bytes += map_entry_bytes<std::map<int32_t, Value>>(topic) +
+                 partitions.size() * (kMapNodeBytes + sizeof(std::pair<int32_t, Value>));
+    }
+    return bytes;
 }
 
 }  // namespace
@@ -47,11 +63,17 @@ void GroupOffsets::keep(const std::string& group,
 }
 
 size_t GroupOffsets::memory_bytes() const {
-    size_t bytes = size_ * kOffsetBytes + metadata_bytes_;
-    for (const auto& [group, kept] : groups_) {
-        bytes += map_entry_bytes<OfGroup>(group);
-        for (const auto& [topic, partitions] : kept.topics)
-            bytes += map_entry_bytes<ByPartition>(topic);
+    size_t bytes = metadata_bytes_;
+    for (const auto& [group, kept] : groups_)
+        bytes += map_entry_bytes<OfGroup>(group) + topics_bytes(kept.topics);
+    for (const auto& [producer, transaction] : transactions_) {
+        bytes += kMapNodeBytes + sizeof(producer) + sizeof(transaction);
+        for (const auto& [group, topics] : transaction.groups)
+            bytes += map_entry_bytes<ByTopic>(group) + topics_bytes(topics);
+    }
+    for (const auto& [group, open] : open_) {
+        bytes += map_entry_bytes<OpenOffsets>(group) + topics_bytes(open.counts) +
+                 open.producers.size() * (kMapNodeBytes + sizeof(ProducerId));
     }
     return bytes;
 }
@@ -65,16 +87,18 @@ void GroupOffsets::put(const RecordPlace& place,
         return;
     }
     ByPartition& own = transactions_[place.transaction].groups[key.group][key.topic];
-    const bool is_new = own.insert_or_assign(key.partition, std::move(offset)).second;
-    if (is_new) ++open_counts_[{key.group, key.topic, key.partition}];
-    open_[key.group].insert(place.transaction);
+    const auto [at, is_new] = own.try_emplace(key.partition);
+    metadata_bytes_ = metadata_bytes_ + offset.metadata.size() - at->second.metadata.size();
+    at->second = std::move(offset);
+    OpenOffsets& open = open_[key.group];
+    open.producers.insert(place.transaction);
+    if (is_new) ++open.counts[key.topic][key.partition];
 }
 
 void GroupOffsets::remove(const RecordPlace& place, const protocol::OffsetCommitKey& key) {
-    if (const CommittedOffset* old = find(key.group, key.topic, key.partition))
-        metadata_bytes_ -= old->metadata.size();
     if (const auto found = groups_.find(key.group); found != groups_.end()) {
-        if (erase(found->second.topics, key.topic, key.partition)) {
+        if (const auto old = take_partition(found->second.topics, key.topic, key.partition)) {
+            metadata_bytes_ -= old.mapped().metadata.size();
             --size_;
             found->second.changed = place.offset + 1;
         }
@@ -84,11 +108,13 @@ void GroupOffsets::remove(const RecordPlace& place, const protocol::OffsetCommit
             last_group_ = nullptr;
         }
     }
-    const auto open = open_counts_.find(std::tie(key.group, key.topic, key.partition));
-    if (open == open_counts_.end()) return;
-    open_counts_.erase(open);
-    for (const ProducerId producer : open_.at(key.group)) {
-        erase(transactions_[producer].groups[key.group], key.topic, key.partition);
+    const auto open = open_.find(key.group);
+    if (open == open_.end() || !take_partition(open->second.counts, key.topic, key.partition))
+        return;
+    for (const ProducerId producer : open->second.producers) {
+        ByTopic& held = transactions_[producer].groups[key.group];
+        if (const auto old = take_partition(held, key.topic, key.partition))
+            metadata_bytes_ -= old.mapped().metadata.size();
     }
 }
 
@@ -97,21 +123,21 @@ void GroupOffsets::end_transaction(const RecordPlace& marker, bool committed) {
     auto node = transactions_.extract(producer);
     if (node.empty()) return;
     for (auto& [group, topics] : node.mapped().groups) {
-        if (const auto open = open_.find(group); open != open_.end()) {
-            open->second.erase(producer);
-            if (open->second.empty()) open_.erase(open);
-        }
+        OpenOffsets& open = open_[group];
         for (auto& [topic, partitions] : topics) {
             for (auto& [partition, offset] : partitions) {
-                const auto count = open_counts_.find(std::tie(group, topic, partition));
-                CHECK(count != open_counts_.end(), "every offset of a transaction is counted");
-                if (--count->second == 0) open_counts_.erase(count);
+                size_t& count = open.counts[topic][partition];
+                CHECK(count > 0, "every offset of a transaction is counted");
+                if (--count == 0) take_partition(open.counts, topic, partition);
+                metadata_bytes_ -= offset.metadata.size();
                 if (!committed) continue;
                 const CommittedOffset* known = find(group, topic, partition);
                 if (known != nullptr && known->place > offset.place) continue;
                 keep(group, topic, partition, std::move(offset), marker.offset + 1);
             }
         }
+        open.producers.erase(producer);
+        if (open.producers.empty()) open_.erase(group);
     }
 }
 
@@ -134,9 +160,10 @@ const CommittedOffset* GroupOffsets::find(const std::string& group,
 std::set<std::pair<std::string, int32_t>> GroupOffsets::open_partitions(
     const std::string& group) const {
     std::set<std::pair<std::string, int32_t>> held;
-    for (auto at = open_counts_.lower_bound(std::tuple(group, std::string(), INT32_MIN));
-         at != open_counts_.end() && std::get<0>(at->first) == group; ++at) {
-        held.emplace(std::get<1>(at->first), std::get<2>(at->first));
+    const auto open = open_.find(group);
+    if (open == open_.end()) return held;
+    for (const auto& [topic, partitions] : open->second.counts) {
+        for (const auto& [partition, count] : partitions) held.emplace(topic, partition);
     }
     return held;
 }
@@ -144,7 +171,10 @@ std::set<std::pair<std::string, int32_t>> GroupOffsets::open_partitions(
 bool GroupOffsets::has_open(const std::string& group,
                             const std::string& topic,
                             int32_t partition) const {
-    return open_counts_.contains(std::tie(group, topic, partition));
+    const auto open = open_.find(group);
+    if (open == open_.end()) return false;
+    const auto partitions = open->second.counts.find(topic);
+    return partitions != open->second.counts.end() && partitions->second.contains(partition);
 }
 
 Offset GroupOffsets::changed(const std::string& group) const {

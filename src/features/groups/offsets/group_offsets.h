@@ -12,7 +12,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 
 #include "coordinator/machine.h"
 #include "protocol/group_records.h"
@@ -87,7 +86,7 @@ public:
     [[nodiscard]] size_t size() const { return size_; }
     /// Of one offset without its metadata.
     static constexpr size_t kOffsetBytes = kMapNodeBytes + sizeof(ByPartition::value_type);
-    /// Of the committed offsets.
+    /// Of the committed offsets, and of those in open transactions.
     [[nodiscard]] size_t memory_bytes() const;
 
 private:
@@ -98,6 +97,12 @@ private:
     };
     struct Transaction {
         std::map<std::string, ByTopic, std::less<>> groups;
+    };
+    /// The open transactions that have written to one group.
+    struct OpenOffsets {
+        std::set<ProducerId> producers;
+        /// By topic and partition: how many of them have an offset of it. Never zero.
+        std::map<std::string, std::map<int32_t, size_t>, std::less<>> counts;
     };
     /// `seen_from`: behind the record that made it count.
     void keep(const std::string& group,
@@ -110,9 +115,7 @@ private:
     /// The entry of `groups_` that was written last: the offsets of one commit follow each other.
     std::pair<const std::string, OfGroup>* last_group_ = nullptr;
     std::map<ProducerId, Transaction> transactions_;
-    std::map<std::string, std::set<ProducerId>, std::less<>> open_;
-    /// By group, topic and partition: how many open transactions have an offset of it. Never zero.
-    std::map<std::tuple<std::string, std::string, int32_t>, size_t, std::less<>> open_counts_;
+    std::map<std::string, OpenOffsets, std::less<>> open_;
     /// Behind the last record that left a group without offsets.
     Offset emptied_{0};
     size_t size_ = 0;
