@@ -188,6 +188,8 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
         sequencer_.on_result(name, code, static_cast<int32_t>(records.size()));
         if (result || (sends == 1 && is_record_error(code))) co_return result;
         topics_.erase(topic);
+        if (code == ErrorCode::request_timed_out && throttled_until_ > began)
+            result.error().detail += " (a quota has throttled this client; see `ottla quota list`)";
         const bool late =
             sends > options_.max_retries || runtime.now() + options_.retry_backoff >= deadline;
         if (!is_retriable(code) || late) {
@@ -277,7 +279,10 @@ Task<Result<Producer::Outcomes>> Producer::send(std::string topic,
         co_return outcomes;
     }
     CO_TRY(const auto response, co_await leader->call(std::move(request), deadline, at_most));
-    was_throttled_ = was_throttled_ || response.throttle_time_ms > 0;
+    if (response.throttle_time_ms > 0) {
+        const std::chrono::milliseconds pause(response.throttle_time_ms);
+        throttled_until_ = std::max(throttled_until_, client_.runtime().now() + pause);
+    }
     for (const auto& of_topic : response.responses) {
         for (const auto& outcome : of_topic.partition_responses) {
             outcomes.emplace(outcome.index, outcome_of(topic, outcome));

@@ -65,8 +65,8 @@ public:
                                 Instant deadline);
     /// Commits the open transaction, if there is one. No `append` may be in progress.
     Task<Status> commit(Instant deadline);
-    /// Whether a quota has throttled a request since the last call.
-    bool take_throttled() { return std::exchange(was_throttled_, false); }
+    /// The end of the latest throttling by a quota. A broker reads no request before it (KIP-219).
+    [[nodiscard]] Instant throttled_until() const { return throttled_until_; }
 
 private:
     struct Lane {
@@ -107,7 +107,7 @@ private:
     Codecs codecs_;
     Sequencer sequencer_;
     Budget asking_for_id_;
-    bool was_throttled_ = false;
+    Instant throttled_until_;
     std::map<std::pair<std::string, int32_t>, Lane> lanes_;
     /// With combines_batches, until a batch fails. Client::topic copies every partition's leader.
     std::map<std::string, Topic> topics_;

@@ -101,6 +101,14 @@ class Options(CommandCase):
 
 
 class Records(CommandCase):
+    def test_a_quota_delays_records_beyond_the_timeout_and_loses_none(self):
+        # The first batch has 512 KiB, which exceeds the quota's window by more than 5 s.
+        self.do("ottla quota set producer_byte_rate=33000 --default-client-id")
+        lines = [f"{number:01000}" for number in range(520)]
+        done = self.do("ottla produce t --file FILE --timeout-ms 3000", file="\n".join(lines))
+        self.assertIn("a quota throttles this client", done.stderr)
+        self.assertEqual(self.records("t", "%v"), lines)
+
     def test_json_values_are_stored_as_written(self):
         lines = '\ufeff{"key":12,"value":{"total":1.10, "s":"}\\""},"headers":{"n":true}}\r\n'
         lines += '{"value":[12345678901234567890123]}\n'

@@ -8,6 +8,7 @@
 #include "app/cli/topics.h"
 #include "base/numbers.h"
 #include "client/configs.h"
+#include "ottla/precise_clock.h"
 #include "records/batch_limit.h"
 
 namespace ottla::app {
@@ -63,16 +64,21 @@ Task<Status> ProduceLoop::run(Session session) {
 Task<Status> ProduceLoop::send_file(Session session,
                                     client::Producer& producer,
                                     LineReader& reader) {
+    Runtime& runtime = session.client.runtime();
     for (bool has_more = true; has_more;) {
         show_prompt();
-        if (reader.is_too_long()) co_await fit_line_limit(session, reader);
+        if (reader.is_too_long()) {
+            co_await wait_for_quota(runtime, producer);
+            co_await fit_line_limit(session, reader);
+        }
         Round round;
         const int64_t first_line = reader.line_number() + 1;
         CO_TRY(has_more, read_round(reader, round));
+        const Instant began = runtime.now();
         std::vector<Task<Status>> sends;
         for (auto& [partition, batch] : round)
             sends.push_back(send(session, producer, partition, batch.records));
-        const auto results = co_await when_all(session.client.runtime(), std::move(sends));
+        const auto results = co_await when_all(runtime, std::move(sends));
         for (const auto& [line, why] : rejections_) notices_.add(reader.position(line), why);
         rejected_ += std::ssize(std::exchange(rejections_, {}));
         for (const Status& result : results) {
@@ -84,11 +90,20 @@ Task<Status> ProduceLoop::send_file(Session session,
         }
         // With acks=0 nothing above has waited, and the connection writes only while this task does.
         if (settings.options.acks == 0) CO_TRY_STATUS(co_await flush_requests(session, metadata_));
-        const bool may_grow = settings.options.acks != 0 && !producer.take_throttled();
+        const bool may_grow = settings.options.acks != 0 && producer.throttled_until() <= began;
         round_bytes_ = may_grow ? std::min(2 * round_bytes_, kMaxRoundBytes) : kMaxBatchBytes;
         partitioner_->end_batch();
     }
     co_return Status();
+}
+
+Task<> ProduceLoop::wait_for_quota(Runtime& runtime, const client::Producer& producer) {
+    const Duration pause = producer.throttled_until() - precise_now(runtime);
+    if (pause <= Duration()) co_return;
+    const int64_t seconds = pause / std::chrono::seconds(1);
+    if (seconds > 0 && !std::exchange(has_reported_quota_, true))
+        notice(fmt::format("a quota throttles this client: the next request waits {} s", seconds));
+    (void)co_await runtime.sleep_until(producer.throttled_until());
 }
 
 Task<> ProduceLoop::fit_line_limit(Session session, LineReader& reader) {
@@ -156,6 +171,7 @@ Task<Status> ProduceLoop::send(Session session,
     batch.reserve(records.size());
     for (Pending& pending : records)
         batch.push_back(records.size() == 1 ? std::move(pending.record) : pending.record);
+    co_await wait_for_quota(session.client.runtime(), producer);
     const auto appended =
         co_await producer.append(topic, partition, std::move(batch), session.deadline());
     if (appended) {

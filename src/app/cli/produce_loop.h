@@ -68,6 +68,8 @@ private:
     using Round = std::map<int32_t, Batch>;
 
     Task<Status> send_file(Session session, client::Producer& producer, LineReader& reader);
+    /// Waits until the brokers read requests again, so that throttling uses up no timeout.
+    Task<> wait_for_quota(Runtime& runtime, const client::Producer& producer);
     /// Raises the limit of `reader` to what the topic takes.
     Task<> fit_line_limit(Session session, LineReader& reader);
     /// Returns false at the end of the input.
@@ -93,6 +95,7 @@ private:
     RepeatedNotices notices_;
     ErrorCode last_rejection_ = ErrorCode::invalid_record;
     ErrorCode reported_ = ErrorCode::none;
+    bool has_reported_quota_ = false;
 };
 
 }  // namespace ottla::app

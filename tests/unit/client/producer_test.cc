@@ -3,6 +3,7 @@
 #include "client/producer.h"
 
 #include "client/sequencer.h"
+#include "protocol/alter_client_quotas.h"
 #include "tests/sim/network.h"
 #include "tests/unit/broker/broker_world.h"
 
@@ -118,6 +119,17 @@ TEST_F(ProducerTest, TheBatchAfterOneThatWasGivenUpIsNotTakenForItsRetry) {
     give_up(producer, "b");
     EXPECT_EQ(append(producer, "c"), Offset{2});
     EXPECT_EQ(stored(), (Values{"a", "b", "c"}));
+}
+
+TEST_F(ProducerTest, ATimeoutUnderAQuotaNamesIt) {
+    protocol::AlterClientQuotasRequest quota;
+    quota.entries.push_back({{{"client-id", "ottla"}}, {{"producer_byte_rate", 1000, false}}});
+    ASSERT_EQ(ask(*raw_, 1, quota).entries.at(0).error_code, 0);
+    Producer producer(*client_, {});
+    EXPECT_EQ(append(producer, std::string(50'000, 'x')), Offset{0});
+    const Result<Offset> late = append(producer, "a", 5s);
+    ASSERT_FALSE(late);
+    EXPECT_TRUE(late.error().detail.contains("a quota has throttled")) << late.error().detail;
 }
 
 TEST_F(ProducerTest, ARejectedBatchDoesNotEndATransaction) {
