@@ -11,15 +11,13 @@ import itertools
 import pathlib
 import socket
 import statistics
-import sys
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-import network
-from harness import Broker
-from messages import Connection
-from wire import batch
+from bench import network
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import Broker
 
 REQUESTS_PER_ROUND = 204
 IN_FLIGHT = 5

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """What consumers cost that have nothing to read: each has a connection and `--each` partitions, and polls as Java's
 consumer does, half a second at a time. `./dev bench consumers [--consumers 5000] [--partitions 1000] [--seconds 20]
@@ -9,23 +9,18 @@ The clients are one Python process that sends what it prepared; only the broker'
 """
 import argparse
 import json
-import pathlib
 import resource
 import select
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-sys.path.append(str(pathlib.Path(__file__).resolve().parent / "versus_kafka"))
-import brokers  # noqa: E402
-import machine  # noqa: E402
-import network  # noqa: E402
-from encryption import running  # noqa: E402
-from many import Limited  # noqa: E402
-from wire import Wire, text  # noqa: E402
+from bench import network
+from bench.encryption import running
+from bench.versus_kafka import brokers, machine
+from tests.integration.many import Limited
+from tests.integration.wire import Wire, text
 
 FETCH, VERSION = 1, 7
 TOPIC = "idle"

@@ -13,17 +13,12 @@ import os
 import pathlib
 import struct
 import subprocess
-import sys
 from typing import Any
 
+from bench import network
+from tests.suites.cluster import faults, mixed_test, nodes
+
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
-
-import faults  # noqa: E402
-import mixed_test  # noqa: E402
-import network  # noqa: E402
-import nodes  # noqa: E402
-
 BUFFERS = ("socket.send.buffer.bytes", "socket.receive.buffer.bytes", "replica.socket.receive.buffer.bytes")
 # Kafka's default sizes written out, and -1, with which the kernel chooses.
 SETTINGS: dict[str, dict[str, int]] = {

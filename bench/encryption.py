@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """What encryption at rest costs: large batches and single durable writes, on a plain and on an encrypted loop device.
 It needs root. $OTTLA is the binary.
@@ -14,17 +14,13 @@ import socket
 import statistics
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(ROOT / "tests/integration"), str(ROOT / "bench/versus_kafka")]
-sys.dont_write_bytecode = True
-import brokers  # noqa: E402  (needs the path above)
-import network  # noqa: E402
-import wire  # noqa: E402
-from machine import busy_seconds  # noqa: E402
+from bench import network
+from bench.versus_kafka import brokers
+from bench.versus_kafka.machine import busy_seconds
+from tests.integration import wire
 
 RECORDS, IN_FLIGHT, BATCHES_PER_FETCH = 512, 4, 2
 FS_IOC_ADD_ENCRYPTION_KEY, FS_IOC_SET_ENCRYPTION_POLICY = 0xC0506617, 0x800C6613

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """The broker's CPU time and memory for 100 and for 1,000 share groups and streams groups, and its CPU time for
 the heartbeats that assign the tasks of one large streams group.
@@ -10,13 +10,11 @@ Each group has three members and a topic with 24 partitions. They join, rebalanc
 
 import contextlib
 import pathlib
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/integration"))
-import network  # noqa: E402
-from group_members import SETTINGS, ShareMember, StreamsMember, caller  # noqa: E402
-from harness import Broker, cli  # noqa: E402
-from messages import Connection  # noqa: E402
+from bench import network
+from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller
+from tests.integration.messages import Connection
+from tests.support.harness import Broker, cli
 
 
 def usage(pid: int) -> tuple[float, float]:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Finds requests whose cost grows faster than their job.
 
@@ -13,24 +13,20 @@ import collections
 import contextlib
 import functools
 import itertools
-import pathlib
 import resource
 import statistics
-import sys
 import time
 import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-import group_members
-import network
-from free_ports import free_port
-from group_members import ShareMember, StreamsMember
-from harness import Broker
-from messages import APIS, Connection, error_codes
-from registry_client import Http, avro, cpu_seconds, with_listeners
-from wire import batch, record, seal
+from bench import network
+from tests.integration import group_members
+from tests.integration.group_members import ShareMember, StreamsMember
+from tests.integration.messages import APIS, Connection, error_codes
+from tests.integration.registry_client import Http, avro, cpu_seconds, with_listeners
+from tests.integration.wire import batch, record, seal
+from tests.support.harness import Broker, free_port
 
 Fields = dict[str, Any]
 FACTOR = 100

@@ -11,24 +11,20 @@ import os
 import pathlib
 import signal
 import statistics
-import sys
 import threading
 import time
 from collections.abc import Iterator
 from typing import Any
 
+from bench import network
+from tests.integration import mirrors
+from tests.integration.registry_client import cpu_seconds
+from tests.integration.wire import Wire
+from tests.suites.cluster.librdkafka import CACHE, kafka
+from tests.support.harness import Broker, LocalCluster, run, wait_until
+from tests.support.kafka import suite
+
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
-
-import mirrors  # noqa: E402
-import network  # noqa: E402
-import suite  # noqa: E402
-from harness import Broker, run  # noqa: E402
-from librdkafka import CACHE, kafka  # noqa: E402
-from local_cluster import LocalCluster, wait_until  # noqa: E402
-from registry_client import cpu_seconds  # noqa: E402
-from wire import Wire  # noqa: E402
-
 MIRROR_MAKER_VERSION = "4.3.2"
 PARTITIONS = 4
 RECORD_BYTES = 1000

@@ -5,15 +5,12 @@ of the 50 partitions that share 10 million commits; `--commits 10000000 --partit
 `./dev bench offsets`; OTTLA=<binary> measures another one.
 """
 import argparse
-import pathlib
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-import network  # noqa: E402
-from many import Limited  # noqa: E402
-from messages import Codec, Connection  # noqa: E402
-from wire import text  # noqa: E402
+from bench import network
+from tests.integration.many import Limited
+from tests.integration.messages import Codec, Connection
+from tests.integration.wire import text
 
 COMMITS_OF_A_GROUP = 20
 IN_FLIGHT = 100

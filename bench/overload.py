@@ -2,18 +2,12 @@
 """The throughput of three nodes at 1, 4 and 20 times the load that saturates them: medians of five rounds. It needs
 root. Arguments go to unittest, such as `-k small`."""
 
-import pathlib
 import statistics
-import sys
 import unittest
 import unittest.mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
-
-import network  # noqa: E402
-import nodes  # noqa: E402
-import overload_test  # noqa: E402
+from bench import network
+from tests.suites.cluster import nodes, overload_test
 
 
 class CubicNode(overload_test.BudgetedNode):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """What many partitions cost one node: creation, a record written to and read from every one of them, memory and
 descriptors, a clean stop, both kinds of restart. `./dev bench partitions [--partitions 20000] [--topics 10]
@@ -10,15 +10,12 @@ means that the broker used next to no CPU for a second: the files of all partiti
 import argparse
 import json
 import os
-import pathlib
 import shutil
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-import network  # noqa: E402
-from many import Limited, fetch, produce  # noqa: E402
-from wire import Wire, batch  # noqa: E402
+from bench import network
+from tests.integration.many import Limited, fetch, produce
+from tests.integration.wire import Wire, batch
 
 
 class Measure:

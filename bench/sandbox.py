@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """How long a test waits for `ottla sandbox`: for its first line, for a first record, and for each command.
 
@@ -10,17 +10,13 @@ binary, and TMPDIR the disk.
 
 import argparse
 import collections
-import pathlib
 import statistics
-import sys
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
-sys.path += [str(TESTS / "integration"), str(TESTS / "suites/cluster")]
-import network  # noqa: E402
-from harness import Broker  # noqa: E402
-from librdkafka import kafka  # noqa: E402
-from sandboxes import Sandbox  # noqa: E402
+from bench import network
+from tests.integration.sandboxes import Sandbox
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import Broker
 
 Times = dict[str, list[float]]
 

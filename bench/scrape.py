@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """What a scrape of /metrics costs a node with many partitions, and what it does to produce latency.
 
@@ -8,18 +8,15 @@ The scraper is another process. `./dev bench scrape [--partitions 20000] [--topi
 """
 import argparse
 import multiprocessing
-import pathlib
 import statistics
-import sys
 import time
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-import network  # noqa: E402
-from free_ports import free_port  # noqa: E402
-from many import Limited  # noqa: E402
-from messages import Connection  # noqa: E402
-from wire import batch  # noqa: E402
+from bench import network
+from tests.integration.many import Limited
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import free_port
 
 ROUND_SECONDS = 2
 NOT_LEADER = 6

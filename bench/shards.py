@@ -10,19 +10,15 @@ import contextlib
 import os
 import pathlib
 import re
-import sys
 import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "versus_kafka"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/integration"))
-import brokers
-import machine
-import network
-from load_generator import Generator, replicas_from
-from messages import Connection
+from bench import network
+from bench.versus_kafka import brokers, machine
+from bench.versus_kafka.load_generator import Generator, replicas_from
+from tests.integration.messages import Connection
 
 ROOT = machine.ROOT
 PARTITIONS = 64

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tests/support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """The broker's CPU time and memory for delivering to 100 and to 1,000 share groups, and for their idle polls.
 
@@ -8,18 +8,14 @@ Each group has one consumer with its own connection and four partitions. It fetc
 polls six times with max_wait_ms=500 and finds nothing.
 """
 
-import pathlib
 import resource
-import sys
 
-from groups import usage
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support/kafka"))
-import network  # noqa: E402
-from fixtures import Topic  # noqa: E402
-from harness import Broker  # noqa: E402
-from session import Session  # noqa: E402
-from share_fixtures import ACCEPT, ShareGroup, ShareSession, acks, acquired  # noqa: E402
+from bench import network
+from bench.groups import usage
+from tests.support.harness import Broker
+from tests.support.kafka.fixtures import Topic
+from tests.support.kafka.session import Session
+from tests.support.kafka.share_fixtures import ACCEPT, ShareGroup, ShareSession, acks, acquired
 
 FETCHES, POLLS = 5, 6
 

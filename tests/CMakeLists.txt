@@ -21,6 +21,9 @@ function(ottla_tests)
     ottla_unit_sources(ottla_unit ${ARGN})
 endfunction()
 
+# What tests/support/python sets, for the interpreter that CMake has found.
+set(python_environment "PYTHONPATH=${CMAKE_SOURCE_DIR};PYTHONDONTWRITEBYTECODE=1")
+
 file(GLOB units RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/* unit/features/*)
 foreach(folder ${units} sim sim/search fuzz tidy integration released suites/clients suites/parsers suites/registry)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

@@ -8,9 +8,9 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from librdkafka import kafka
-from load_generator import LIMIT_SECONDS, Failed, Figures
-from stage import Stage, Step
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed, Figures
+from bench.versus_kafka.stage import Stage, Step
+from tests.suites.cluster.librdkafka import kafka
 
 RECORDS, RECORD_BYTES, PARTITIONS = 3_000_000, 200, 12
 

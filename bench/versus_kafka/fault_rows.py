@@ -8,12 +8,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import brokers
-import machine
-from librdkafka import kafka
-from load_generator import LIMIT_SECONDS, Failed, Figures
-from stage import Stage, Step
-from volume import GP3, UNLIMITED
+from bench.versus_kafka import brokers, machine
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed, Figures
+from bench.versus_kafka.stage import Stage, Step
+from bench.volume.volume import GP3, UNLIMITED
+from tests.suites.cluster.librdkafka import kafka
 
 # The producers' latency beside a slow disk is taken from this second on.
 SETTLE_SECONDS = 3

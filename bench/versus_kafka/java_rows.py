@@ -7,13 +7,10 @@ import pathlib
 import subprocess
 from collections.abc import Iterator
 
-import brokers
-import java_tools
-import machine
-import security
-from load_generator import LIMIT_SECONDS, Failed, Figures
-from payloads import json_payloads
-from stage import DEFAULT_SECONDS, Stage, Step
+from bench.versus_kafka import brokers, java_tools, machine, security
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed, Figures
+from bench.versus_kafka.payloads import json_payloads
+from bench.versus_kafka.stage import DEFAULT_SECONDS, Stage, Step
 
 CODECS = ("lz4", "snappy", "zstd", "gzip")
 FIRST_RECORDS = 300_000

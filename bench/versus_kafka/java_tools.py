@@ -4,8 +4,8 @@
 import os
 import re
 
-import suite
-from load_generator import LIMIT_SECONDS, Failed
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed
+from tests.support.kafka import suite
 
 RECORD_BYTES = 1000
 

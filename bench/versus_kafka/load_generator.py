@@ -6,7 +6,7 @@ import os
 import subprocess
 from collections.abc import Sequence
 
-import brokers
+from bench.versus_kafka import brokers
 
 Figures = dict[str, float]
 Load = subprocess.Popen[str]

@@ -5,10 +5,10 @@ import contextlib
 import time
 from collections.abc import Callable, Iterator
 
-import machine
-import network
-from load_generator import Failed, Figures, replicas_from
-from stage import DEFAULT_SECONDS, Stage, Step
+from bench import network
+from bench.versus_kafka import machine
+from bench.versus_kafka.load_generator import Failed, Figures, replicas_from
+from bench.versus_kafka.stage import DEFAULT_SECONDS, Stage, Step
 
 LARGE_BATCHES = "--batch-bytes 64000 --record-bytes 1000"
 # With one large fetch at a time, Kafka is mostly idle, and slower than under its own consumer.

@@ -13,7 +13,7 @@ import pathlib
 import sys
 import threading
 
-import machine
+from bench.versus_kafka import machine
 
 PIECE = 2 * 2**20
 LIBC = ctypes.CDLL(None, use_errno=True)

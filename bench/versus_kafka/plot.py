@@ -4,8 +4,8 @@
 import html
 import math
 
-import figures
-from results import Comparison, Results
+from bench.versus_kafka import figures
+from bench.versus_kafka.results import Comparison, Results
 
 WIDTH, TOP, ROW_HEIGHT = 940, 76, 28
 BARS_LEFT, BARS_WIDTH, MAX_PIXELS_PER_DECADE = 390, 320, 160

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes the results of a run into bench/baseline.json, the plot, and the marked parts of the page and the README.
 
-usage: publish.py [FILE]    the saved rows of a run; by default the baseline, for when only a label has changed
+usage: tests/support/python bench/versus_kafka/publish.py [FILE]
+
+FILE has the saved rows of a run. By default it is the baseline, for when only a label has changed.
 """
 
 import pathlib
@@ -10,9 +12,8 @@ import statistics
 import sys
 from collections.abc import Iterable
 
-import figures
-import plot
-from results import BASELINE, Comparison, Results, number
+from bench.versus_kafka import figures, plot
+from bench.versus_kafka.results import BASELINE, Comparison, Results, number
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = (ROOT / "docs/BENCHMARKS.md", ROOT / "README.md")

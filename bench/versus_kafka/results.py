@@ -7,7 +7,7 @@ import pathlib
 import statistics
 from typing import NamedTuple
 
-from figures import Figure
+from bench.versus_kafka.figures import Figure
 
 BASELINE = pathlib.Path(__file__).resolve().parents[1] / "baseline.json"
 # A smaller difference counts as none, even if every round shows it.

@@ -5,17 +5,11 @@ import contextlib
 import functools
 from collections.abc import Callable, Iterator
 
-import backlog_rows
-import brokers
-import fault_rows
-import java_rows
-import native_rows
-import standalone_rows
-import volume_rows
-from load_generator import Figures
-from schedule import Row, Site, warm_up
-from stage import KAFKA, Stage, Step
-from volume import GP3
+from bench.versus_kafka import backlog_rows, brokers, fault_rows, java_rows, native_rows, standalone_rows, volume_rows
+from bench.versus_kafka.load_generator import Figures
+from bench.versus_kafka.schedule import Row, Site, warm_up
+from bench.versus_kafka.stage import KAFKA, Stage, Step
+from bench.volume.volume import GP3
 
 
 def warm_up_node(stage: Stage, kafka_steps: int) -> None:

@@ -19,22 +19,16 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = ("bench", "bench/volume", "tests/integration", "tests/suites/cluster", "tests/support/kafka")
-sys.path += [str(ROOT / folder) for folder in FOLDERS]
 os.environ.setdefault("OTTLA", str(ROOT / "build/release/ottla"))
 
-import brokers  # noqa: E402
-import java_tools  # noqa: E402
-import machine  # noqa: E402
-import network  # noqa: E402
-import page_cache  # noqa: E402
-import publish  # noqa: E402
-import volume  # noqa: E402
-from load_generator import Generator  # noqa: E402
-from results import Results  # noqa: E402
-from rows import ROWS  # noqa: E402
-from schedule import Contestant, Row, Site, run_row, say  # noqa: E402
-from stage import DEFAULT_SECONDS, KAFKA, OTTLA, Bench, Stage  # noqa: E402
+from bench import network  # noqa: E402
+from bench.versus_kafka import brokers, java_tools, machine, page_cache, publish  # noqa: E402
+from bench.versus_kafka.load_generator import Generator  # noqa: E402
+from bench.versus_kafka.results import Results  # noqa: E402
+from bench.versus_kafka.rows import ROWS  # noqa: E402
+from bench.versus_kafka.schedule import Contestant, Row, Site, run_row, say  # noqa: E402
+from bench.versus_kafka.stage import DEFAULT_SECONDS, KAFKA, OTTLA, Bench, Stage  # noqa: E402
+from bench.volume import volume  # noqa: E402
 
 QUICK_SCALE = 0.03
 

@@ -8,8 +8,8 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 
-from load_generator import Failed, Figures
-from stage import KAFKA, OTTLA, Stage, Step
+from bench.versus_kafka.load_generator import Failed, Figures
+from bench.versus_kafka.stage import KAFKA, OTTLA, Stage, Step
 
 # A JVM is warm when it spends less than this share of its CPU time on compiling.
 WARM_SHARE = 0.05

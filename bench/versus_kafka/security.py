@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 from typing import NamedTuple
 
-import brokers
+from bench.versus_kafka import brokers
 
 USER, PASSWORD, MECHANISM = "bench", "bench-password", "SCRAM-SHA-512"
 LOGIN = "org.apache.kafka.common.security.scram.ScramLoginModule required"

@@ -10,12 +10,9 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-import brokers
-import machine
-import page_cache
-import security
-from load_generator import LIMIT_SECONDS, Failed, Figures, Generator, replicas_from
-from volume import Volume
+from bench.versus_kafka import brokers, machine, page_cache, security
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed, Figures, Generator, replicas_from
+from bench.volume.volume import Volume
 
 OTTLA, KAFKA = "ottla", "kafka"
 DEFAULT_SECONDS = 2

@@ -5,10 +5,10 @@ import re
 import subprocess
 import time
 
-import sandbox
-from load_generator import LIMIT_SECONDS, Failed, Figures
-from sandboxes import Sandbox
-from stage import Stage
+from bench import sandbox
+from bench.versus_kafka.load_generator import LIMIT_SECONDS, Failed, Figures
+from bench.versus_kafka.stage import Stage
+from tests.integration.sandboxes import Sandbox
 
 # Each of these tests prints one number.
 BACKUP_TESTS = {

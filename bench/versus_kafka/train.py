@@ -15,13 +15,9 @@ import tarfile
 import tempfile
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/support/kafka"))
-
-import brokers  # noqa: E402
-import java_tools  # noqa: E402
-import machine  # noqa: E402
-from load_generator import Failed, Generator, replicas_from  # noqa: E402
-from payloads import json_payloads  # noqa: E402
+from bench.versus_kafka import brokers, java_tools, machine
+from bench.versus_kafka.load_generator import Failed, Generator, replicas_from
+from bench.versus_kafka.payloads import json_payloads
 
 ARCHIVE = machine.ROOT / "cmake/pgo_profile.tar.xz"
 # Functions that ran less often are left out, and so are compiled as without a profile. That keeps the file small.

@@ -4,11 +4,11 @@
 import threading
 import time
 
-import java_tools
-from load_generator import Figures
-from native_rows import percentiles
-from stage import KAFKA, Stage
-from volume import Volume
+from bench.versus_kafka import java_tools
+from bench.versus_kafka.load_generator import Figures
+from bench.versus_kafka.native_rows import percentiles
+from bench.versus_kafka.stage import KAFKA, Stage
+from bench.volume.volume import Volume
 
 DEFAULT_BATCHES = "--batch-bytes 16000 --record-bytes 1000"
 

@@ -18,7 +18,7 @@ foreach(name ${names})
     # ctest lists a file as skipped if it passed without some of its tests.
     set_tests_properties(integration_${name} PROPERTIES LABELS "integration;${length}" TIMEOUT 300
         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
-        ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
+        ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;${python_environment}")
 endforeach()
 set_tests_properties(integration_extreme_requests integration_large_records integration_mirror_groups
     integration_restore_findings PROPERTIES TIMEOUT 900)

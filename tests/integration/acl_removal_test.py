@@ -5,7 +5,7 @@ import json
 import shlex
 import unittest
 
-from harness import Broker, cli
+from tests.support.harness import Broker, cli
 
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 OPEN = "allow.everyone.if.no.acl.found=true"

@@ -9,9 +9,9 @@ import subprocess
 import time
 import unittest
 
-from harness import OTTLA, Broker, cli
-from messages import Connection
-from wire import batch
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import OTTLA, Broker, cli
 
 # With eligible leader replicas it is a setting of the cluster, as in Kafka.
 FOUNDED_WITH = {"min.insync.replicas": "1"}

@@ -12,14 +12,13 @@ import subprocess
 import time
 import unittest
 
-from console_client import Console, Node
-from group_members import SETTINGS, ShareMember, caller
-from harness import OTTLA, cli
-from health_test import page, split_by_role, warnings
-from local_cluster import LocalCluster, ask, is_ready, states, wait_until
-from messages import Connection
-from tool_session import ottla_tool
-from wire import batch
+from tests.integration.console_client import Console, Node
+from tests.integration.group_members import SETTINGS, ShareMember, caller
+from tests.integration.health_test import page, split_by_role, warnings
+from tests.integration.messages import Connection
+from tests.integration.tool_session import ottla_tool
+from tests.integration.wire import batch
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, is_ready, states, wait_until
 
 VERDICTS = ["good", "weak", "broken"]
 

@@ -6,7 +6,7 @@ import pathlib
 import re
 import unittest
 
-from harness import Broker, cli
+from tests.support.harness import Broker, cli
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/COMMANDS.md"
 EXAMPLE = re.search(r"(?ms)^```yaml\n(.*?)^```", PAGE.read_text(encoding="utf-8"))[1]

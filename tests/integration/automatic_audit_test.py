@@ -6,9 +6,8 @@ import pathlib
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, run
-from local_cluster import wait_until
-from mirrors import create, do
+from tests.integration.mirrors import create, do
+from tests.support.harness import OTTLA, Broker, run, wait_until
 
 SECURED = (
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -6,8 +6,8 @@ import struct
 import time
 import unittest
 
-from harness import Broker, cli
-from wire import Wire, batch, text
+from tests.integration.wire import Wire, batch, text
+from tests.support.harness import Broker, cli
 
 MIB = 1024 * 1024
 CLIENTS = 150

@@ -12,7 +12,7 @@ import tempfile
 import time
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port, run
+from tests.support.harness import OTTLA, Broker, cli, free_port, run
 
 
 class Commands(unittest.TestCase):

@@ -5,7 +5,7 @@ import pathlib
 import re
 import unittest
 
-from command_case import CommandCase
+from tests.integration.command_case import CommandCase
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CONSUMER = "kafka-console-consumer --topic orders --group app --from-beginning --max-messages 3"

@@ -11,8 +11,7 @@ import subprocess
 import unittest
 import urllib.request
 
-from harness import OTTLA, cli
-from local_cluster import LocalCluster, ask, is_ready, states, wait_until
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, is_ready, states, wait_until
 
 
 def replicas(cluster, topic):

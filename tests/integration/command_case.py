@@ -8,7 +8,7 @@ import shlex
 import subprocess
 import unittest
 
-from harness import OTTLA, Broker
+from tests.support.harness import OTTLA, Broker
 
 SETTINGS = (
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -4,9 +4,9 @@
 import os
 import unittest
 
-from command_case import CommandCase
-from harness import Broker, cli
-from terminal import at_terminal
+from tests.integration.command_case import CommandCase
+from tests.integration.terminal import at_terminal
+from tests.support.harness import Broker, cli
 
 RESET = "kafka-consumer-groups --reset-offsets --execute"
 

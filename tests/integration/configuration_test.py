@@ -8,7 +8,7 @@ import pathlib
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port, run
+from tests.support.harness import OTTLA, Broker, cli, free_port, run
 
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"

@@ -5,8 +5,7 @@ import contextlib
 import http.client
 import json
 
-from harness import Broker, free_port
-from local_cluster import LocalCluster
+from tests.support.harness import Broker, LocalCluster, free_port
 
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 

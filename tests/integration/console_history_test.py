@@ -8,12 +8,11 @@ import socket
 import time
 import unittest
 
-from console_client import Console, Node, SecuredCluster
-from console_test import fill
-from disk_full_test import small_disk
-from harness import OTTLA, cli, run
-from local_cluster import LocalCluster, is_ready, wait_until
-from messages import COORDINATOR_BUSY, Connection
+from tests.integration.console_client import Console, Node, SecuredCluster
+from tests.integration.console_test import fill
+from tests.integration.disk_full_test import small_disk
+from tests.integration.messages import COORDINATOR_BUSY, Connection
+from tests.support.harness import OTTLA, LocalCluster, cli, is_ready, run, wait_until
 
 HOUR = {"spanMs": 3_600_000}
 

@@ -12,11 +12,10 @@ import re
 import struct
 import unittest
 
-from console_client import AUTHORIZER, Console, Node, SecuredCluster
-from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
-from harness import cli, free_port
-from local_cluster import ask, wait_until
-from messages import Connection
+from tests.integration.console_client import AUTHORIZER, Console, Node, SecuredCluster
+from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
+from tests.integration.messages import Connection
+from tests.support.harness import ask, cli, free_port, wait_until
 
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "src/features/console/calls.cc"
 CALLS = dict(re.findall(r'\{"(\w+)",\s+Reach::(\w+)', TABLE.read_text()))

@@ -13,11 +13,10 @@ import tempfile
 import time
 import unittest
 
-from console_client import AUTHORIZER, Console, Node, SecuredCluster
-from harness import cli, free_port, run
-from local_cluster import wait_until
-from messages import Connection
-from wire import batch, record, seal
+from tests.integration.console_client import AUTHORIZER, Console, Node, SecuredCluster
+from tests.integration.messages import Connection
+from tests.integration.wire import batch, record, seal
+from tests.support.harness import cli, free_port, run, wait_until
 
 TOPIC_SETTINGS = {"resources": [{"resourceType": 2, "resourceName": "t", "configurationKeys": ["retention.ms"]}]}
 NEW_TOPIC = {"topics": [{"name": "new", "numPartitions": 1, "replicationFactor": 1}], "timeoutMs": 30000}

@@ -9,26 +9,13 @@ import tempfile
 import time
 import unittest
 
-from harness import START_LIMIT_SECONDS, Broker, cli, run
-from local_cluster import states, wait_until
-from messages import Connection, error_codes
-from tiered import (
-    CONTINUOUS,
-    LOCAL_START,
-    LOG_END,
-    LOG_START,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    offset,
-    produce,
-    report_of,
-    restore,
-    three_nodes,
-    wait_for_backup,
+from tests.integration.messages import Connection, error_codes
+from tests.integration.tiered import (
+    CONTINUOUS, LOCAL_START, LOG_END, LOG_START, consume, create, doctor, lose_disks, offset, produce, report_of,
+    restore, three_nodes, wait_for_backup,
 )
-from wire import record, seal
+from tests.integration.wire import record, seal
+from tests.support.harness import START_LIMIT_SECONDS, Broker, cli, run, states, wait_until
 
 TOPICS = {
     "plain": [],

@@ -4,9 +4,8 @@
 import contextlib
 import unittest
 
-from harness import cli, free_port
-from local_cluster import LocalCluster, Node, ask, is_ready, wait_until
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import LocalCluster, Node, ask, cli, free_port, is_ready, wait_until
 
 LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 SASL = [

@@ -6,9 +6,8 @@ It covers features/observability/coordinator_metrics.
 import time
 import unittest
 
-from harness import cli
-from local_cluster import wait_until
-from metrics_test import Observed
+from tests.integration.metrics_test import Observed
+from tests.support.harness import cli, wait_until
 
 ONE_PARTITION = ["transaction.state.log.num.partitions=1", "offsets.topic.num.partitions=1"]
 

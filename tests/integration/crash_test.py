@@ -5,8 +5,8 @@ import threading
 import time
 import unittest
 
-from harness import Broker, cli, run
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import Broker, cli, run
 
 ROUNDS = 8
 TOPIC = "survivors"

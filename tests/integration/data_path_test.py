@@ -14,9 +14,9 @@ import tempfile
 import unittest
 import urllib.request
 
-import load
-from harness import Broker, free_port, run
-from wire import Wire, batch, text
+from tests.integration import load
+from tests.integration.wire import Wire, batch, text
+from tests.support.harness import Broker, free_port, run
 
 LARGE = load.Maker(0, 64, b"x" * 1000)
 SMALL = batch([b"one record"])

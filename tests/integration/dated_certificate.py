@@ -5,7 +5,7 @@ import pathlib
 import tempfile
 import time
 
-from harness import run
+from tests.support.harness import run
 
 CONFIGURATION = """[ca]
 default_ca = own

@@ -2,8 +2,7 @@
 """A share group that has rejected every record of some new topics."""
 import collections
 
-from harness import cli, run
-from local_cluster import ask, wait_until
+from tests.support.harness import ask, cli, run, wait_until
 
 
 def values(node, topic):

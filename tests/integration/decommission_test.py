@@ -5,8 +5,7 @@ import time
 import unittest
 import urllib.request
 
-from harness import cli
-from local_cluster import LocalCluster, ask, wait_until
+from tests.support.harness import LocalCluster, ask, cli, wait_until
 
 MEBI = 1 << 20
 

@@ -6,9 +6,8 @@ import shutil
 import subprocess
 import unittest
 
-from harness import OTTLA, Broker, cli
-from local_cluster import LocalCluster, ask, wait_until
-from tiered import consume, produce
+from tests.integration.tiered import consume, produce
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, wait_until
 
 LINES = [f"{number:0200}" for number in range(1000)]
 LAST_COPY = "the last copy of the deleted topic orders"

@@ -10,9 +10,8 @@ import tempfile
 import time
 import unittest
 
-from harness import Broker, cli, run
-from local_cluster import wait_until
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import Broker, cli, run, wait_until
 
 KAFKA_STORAGE_ERROR = 56
 MEBIBYTE = 1 << 20

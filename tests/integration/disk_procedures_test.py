@@ -7,13 +7,12 @@ import re
 import shutil
 import unittest
 
-from departure_test import LINES, fill, in_sync, said, set_aside
-from dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, voters
-from harness import OTTLA, Broker, cli, run
-from local_cluster import LocalCluster, ask, wait_until
-from restore_guards_test import refusal_of_start
-from runbooks_test import is_healthy
-from tiered import FAST, consume, create, produce, wait_until_remote
+from tests.integration.departure_test import LINES, fill, in_sync, said, set_aside
+from tests.integration.dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, voters
+from tests.integration.restore_guards_test import refusal_of_start
+from tests.integration.runbooks_test import is_healthy
+from tests.integration.tiered import FAST, consume, create, produce, wait_until_remote
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, run, wait_until
 
 DOCS = pathlib.Path(__file__).parents[2] / "docs"
 MANUAL = (DOCS / "OPERATIONS.md").read_text() + (DOCS / "RECOVERY.md").read_text()

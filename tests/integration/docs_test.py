@@ -14,8 +14,8 @@ import subprocess
 import tempfile
 import unittest
 
-import testing_page
-from harness import OTTLA, Broker, run
+from tests.integration import testing_page
+from tests.support.harness import OTTLA, Broker, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 END_OF_BLOCK = "==== end of block ===="

@@ -13,10 +13,9 @@ import socket
 import tempfile
 import unittest
 
-from dated_certificate import dated_certificate
-from harness import OTTLA, Broker, cli, free_port, run
-from local_cluster import LocalCluster, ask, states, wait_until
-from messages import Connection
+from tests.integration.dated_certificate import dated_certificate
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, free_port, run, states, wait_until
 
 LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="{}" password="{}"'
 # An empty label makes the resolver fail without asking a name server.

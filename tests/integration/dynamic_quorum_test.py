@@ -5,8 +5,7 @@ import re
 import shutil
 import unittest
 
-from harness import cli
-from local_cluster import LocalCluster, ask, is_ready, states, wait_until
+from tests.support.harness import LocalCluster, ask, cli, is_ready, states, wait_until
 
 AUTO_JOIN = "controller.quorum.auto.join.enable=true"
 RECORDS = [b"record %d" % number for number in range(300)]

@@ -12,8 +12,8 @@ import time
 import unittest
 from collections.abc import Callable, Iterator
 
-from harness import OTTLA, Broker, cli, run
-from wire import Wire, batch, record, seal
+from tests.integration.wire import Wire, batch, record, seal
+from tests.support.harness import OTTLA, Broker, cli, run
 
 LIMIT_SECONDS = 300
 SETTINGS = ["ottla.shards=2", "log.retention.check.interval.ms=500", "log.cleaner.backoff.ms=200"]

@@ -10,7 +10,7 @@ import math
 import struct
 import uuid
 
-from messages import NO_ID, Codec
+from tests.integration.messages import NO_ID, Codec
 
 # Metadata records of one request, and elements of one array (docs/LIMITS.md).
 RECORD_LIMIT, ELEMENT_LIMIT = 10_000, 1_000_000

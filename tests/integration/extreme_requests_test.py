@@ -14,11 +14,11 @@ import struct
 import unittest
 import uuid
 
-from extreme_requests import ELEMENT_LIMIT, Entries, Generator
-from group_members import SETTINGS as GROUP_SETTINGS
-from harness import Broker, free_port
-from messages import APIS, NO_ID, Connection
-from wire import batch
+from tests.integration.extreme_requests import ELEMENT_LIMIT, Entries, Generator
+from tests.integration.group_members import SETTINGS as GROUP_SETTINGS
+from tests.integration.messages import APIS, NO_ID, Connection
+from tests.integration.wire import batch
+from tests.support.harness import Broker, free_port
 
 SEED = os.environ.get("OTTLA_SEED", "1")
 SHARE_OF_LARGEST = 1 if os.environ.get("OTTLA_ALL_SIZES") else 0.02

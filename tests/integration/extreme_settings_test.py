@@ -4,9 +4,9 @@
 import contextlib
 import unittest
 
-from harness import Broker
-from messages import Connection, error_codes
-from wire import batch
+from tests.integration.messages import Connection, error_codes
+from tests.integration.wire import batch
+from tests.support.harness import Broker
 
 TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 # By the type that DescribeConfigs reports: string, int, short, long, double, list.

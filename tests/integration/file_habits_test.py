@@ -10,9 +10,9 @@ import tempfile
 import threading
 import unittest
 
-import load
-from harness import OTTLA, Broker, run
-from wire import Wire, batch
+from tests.integration import load
+from tests.integration.wire import Wire, batch
+from tests.support.harness import OTTLA, Broker, run
 
 HOW = ("stop", "kill")
 # Each fills the empty directory $TO from $FROM.

@@ -4,9 +4,8 @@
 import contextlib
 import unittest
 
-from harness import cli
-from local_cluster import LocalCluster, ask, wait_until
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import LocalCluster, ask, cli, wait_until
 
 KAFKA_4_3 = {
     "metadata.version": (7, 30),

@@ -7,12 +7,12 @@ import sys
 import tempfile
 import unittest
 
-from free_ports import PortAllocator, free_port
+from tests.support.harness.free_ports import PortAllocator, free_port
 
 COUNT = 10
 RESERVE_ALL = """
 import contextlib, sys
-from free_ports import PortAllocator
+from tests.support.harness.free_ports import PortAllocator
 allocator = PortAllocator(range(int(sys.argv[1]), int(sys.argv[2])), sys.argv[3])
 with contextlib.suppress(RuntimeError):
     while True:
@@ -29,7 +29,7 @@ class FreePorts(unittest.TestCase):
 
     def reserve_all_in_another_process(self):
         command = [sys.executable, "-B", "-c", RESERVE_ALL, str(self.ports.start), str(self.ports.stop), self.lock_file]
-        output = subprocess.check_output(command, cwd=os.path.dirname(os.path.abspath(__file__)))
+        output = subprocess.check_output(command)
         return sorted(map(int, output.split()))
 
     def test_a_process_gets_each_port_once(self):

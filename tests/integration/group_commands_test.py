@@ -11,8 +11,8 @@ import time
 import unittest
 import urllib.request
 
-from harness import OTTLA, Broker, cli, free_port
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, Broker, cli, free_port
 
 SETTINGS = ("group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3")
 

@@ -3,7 +3,7 @@
 
 import time
 
-from messages import APIS, LIMIT_SECONDS
+from tests.integration.messages import APIS, LIMIT_SECONDS
 
 ROLES = ("active_tasks", "standby_tasks", "warmup_tasks")
 # Assignments at once, and sessions that outlast a test.

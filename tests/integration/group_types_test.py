@@ -11,11 +11,10 @@ import pathlib
 import unittest
 import urllib.request
 
-from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
-from harness import Broker, cli, free_port
-from local_cluster import ask, wait_until
-from messages import Connection, error_codes
-from tool_session import ottla_tool
+from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
+from tests.integration.messages import Connection, error_codes
+from tests.integration.tool_session import ottla_tool
+from tests.support.harness import Broker, ask, cli, free_port, wait_until
 
 AUDITED = (
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -3,7 +3,7 @@
 also over kill -9 of the broker."""
 import unittest
 
-from harness import Broker, run
+from tests.support.harness import Broker, run
 
 RECORDS = 3_000
 

@@ -12,12 +12,11 @@ import threading
 import time
 import unittest
 
-from agreement_test import create_on, series, total
-from harness import cli, free_port
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from messages import Connection
-from mirrors import SlowLink
-from wire import Wire, batch
+from tests.integration.agreement_test import create_on, series, total
+from tests.integration.messages import Connection
+from tests.integration.mirrors import SlowLink
+from tests.integration.wire import Wire, batch
+from tests.support.harness import LocalCluster, ask, cli, free_port, is_ready, wait_until
 
 ASSIGNMENT = ([1, 2, 3], [2, 3, 1], [3, 1, 2])
 PREFERRED_LEADER_NOT_AVAILABLE = 80

@@ -4,7 +4,7 @@
 import re
 import unittest
 
-from harness import OTTLA, run
+from tests.support.harness import OTTLA, run
 
 # What a function begins with if a pointer may lead to it: endbr64 on x86-64, and `bti c` or paciasp on arm64.
 LANDING_PADS = {"X86-64": {"f30f1efa"}, "AArch64": {"5f2403d5", "3f2303d5"}}

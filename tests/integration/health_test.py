@@ -11,8 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import Broker, cli, free_port
-from local_cluster import LocalCluster, ask, is_ready, states, wait_until
+from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, is_ready, states, wait_until
 
 
 def page(node, path):

@@ -13,8 +13,8 @@ import sys
 import tempfile
 import unittest
 
-import shells
-from harness import OTTLA, Broker, cli, run
+from tests.integration import shells
+from tests.support.harness import OTTLA, Broker, cli, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.path.abspath(OTTLA)

@@ -8,8 +8,8 @@ import shutil
 import time
 import unittest
 
-from harness import OTTLA, Broker, cli, run
-from segments import CODECS, batches
+from tests.integration.segments import CODECS, batches
+from tests.support.harness import OTTLA, Broker, cli, run
 
 TOPIC = "orders"
 ROUNDS = 8

@@ -6,10 +6,9 @@ import time
 import unittest
 import urllib.request
 
-from harness import cli, free_port
-from local_cluster import LocalCluster, ask, wait_until
-from messages import Connection
-from wire import batch
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import LocalCluster, ask, cli, free_port, wait_until
 
 INTERNAL = "ottla-internal"
 

@@ -5,8 +5,8 @@ import contextlib
 import pathlib
 import unittest
 
-from local_cluster import LocalCluster, ask
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import LocalCluster, ask
 
 # Written by Kafka 4.3.1, beside meta.properties and nothing else:
 #   kafka-storage format --release-version 4.0 --add-scram 'SCRAM-SHA-256=[name=admin,password=secret]'

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port, run
+from tests.support.harness import OTTLA, Broker, cli, free_port, run
 
 SETTINGS = ("group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3")
 

@@ -11,13 +11,12 @@ import pathlib
 import subprocess
 import unittest
 
-from dynamic_quorum_test import FoundedAlone, having, voters
-from harness import OTTLA, Broker, cli, run
-from local_cluster import ask, wait_until
-from messages import Connection
-from terminal import at_terminal
-from tool_session import TRANSCRIPT, ottla_tool, run_ours, transcript
-from wire import record, seal
+from tests.integration.dynamic_quorum_test import FoundedAlone, having, voters
+from tests.integration.messages import Connection
+from tests.integration.terminal import at_terminal
+from tests.integration.tool_session import TRANSCRIPT, ottla_tool, run_ours, transcript
+from tests.integration.wire import record, seal
+from tests.support.harness import OTTLA, Broker, ask, cli, run, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 

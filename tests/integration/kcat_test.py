@@ -3,8 +3,8 @@
 import os
 import unittest
 
-from harness import Broker, run
-from segments import batches
+from tests.integration.segments import batches
+from tests.support.harness import Broker, run
 
 RECORDS = 20_000
 LINES = "".join(f"key-{i}:value {i} {'x' * (i % 90)}\n" for i in range(RECORDS)).encode()

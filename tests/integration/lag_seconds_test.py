@@ -6,11 +6,10 @@ import re
 import time
 import unittest
 
-from console_client import Console, Node
-from harness import cli
-from local_cluster import wait_until
-from messages import Connection
-from wire import record, seal
+from tests.integration.console_client import Console, Node
+from tests.integration.messages import Connection
+from tests.integration.wire import record, seal
+from tests.support.harness import cli, wait_until
 
 TRANSACTIONAL = 0x10
 HOUR = 3600

@@ -5,10 +5,9 @@ import contextlib
 import pathlib
 import unittest
 
-from harness import Broker
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from segments import HEADER
+from tests.integration.messages import Connection
+from tests.integration.segments import HEADER
+from tests.support.harness import Broker, LocalCluster, wait_until
 
 TOPICS = [f"orders-{number}" for number in range(10_001)]
 TOPIC, BROKER, CLIENT_METRICS = 2, 4, 16

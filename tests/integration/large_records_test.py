@@ -7,13 +7,11 @@ import re
 import tempfile
 import unittest
 
-import mirrors
-import tiered
-from console_client import Console, Node
-from harness import Broker, cli
-from local_cluster import wait_until
-from registry_client import with_listeners
-from wire import Wire
+from tests.integration import mirrors, tiered
+from tests.integration.console_client import Console, Node
+from tests.integration.registry_client import with_listeners
+from tests.integration.wire import Wire
+from tests.support.harness import Broker, cli, wait_until
 
 MIB = 1024 * 1024
 LARGE = (f"socket.request.max.bytes={700 * MIB}", f"message.max.bytes={700 * MIB}")

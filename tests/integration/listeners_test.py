@@ -13,9 +13,8 @@ import struct
 import types
 import unittest
 
-from harness import Broker, cli, free_port, run
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from wire import Wire
+from tests.integration.wire import Wire
+from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, is_ready, run, wait_until
 
 API_VERSIONS = 18
 PLAIN_USERS = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret";'

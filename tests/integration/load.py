@@ -8,8 +8,8 @@ import struct
 import threading
 import time
 
-import record_codecs
-from wire import CASTAGNOLI, Wire, crc32c, record, seal
+from tests.integration import record_codecs
+from tests.integration.wire import CASTAGNOLI, Wire, crc32c, record, seal
 
 SEED = int(os.environ.get("OTTLA_SEED", "0")) or int.from_bytes(os.urandom(4), "big")
 KAFKA_STORAGE_ERROR = 56

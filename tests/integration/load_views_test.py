@@ -8,12 +8,11 @@ import re
 import time
 import unittest
 
-from console_client import Console, Node, SecuredCluster
-from console_test import fill, now
-from harness import cli, run
-from local_cluster import ask, wait_until
-from messages import Connection
-from wire import batch
+from tests.integration.console_client import Console, Node, SecuredCluster
+from tests.integration.console_test import fill, now
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import ask, cli, run, wait_until
 
 SMALL = ("offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1")
 SHARE = ("consume", "jobs", "--share", "--group", "workers", "--max-messages")

@@ -6,9 +6,8 @@ import tempfile
 import time
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port, run
-from local_cluster import LocalCluster, wait_until
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import OTTLA, Broker, LocalCluster, cli, free_port, run, wait_until
 
 KAFKA_STORAGE_ERROR = 56
 TOPIC, PARTITIONS = "spread", 6

@@ -7,10 +7,9 @@ import struct
 import time
 import unittest
 
-from harness import Broker
-from local_cluster import wait_until
-from messages import Connection
-from wire import Wire, batch, record, seal, varint
+from tests.integration.messages import Connection
+from tests.integration.wire import Wire, batch, record, seal, varint
+from tests.support.harness import Broker, wait_until
 
 EPOCHS = 5
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0"}

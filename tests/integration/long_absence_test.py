@@ -4,10 +4,9 @@ import contextlib
 import time
 import unittest
 
-from harness import cli, run
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from wire import record, seal
+from tests.integration.messages import Connection
+from tests.integration.wire import record, seal
+from tests.support.harness import LocalCluster, cli, run, wait_until
 
 TRANSACTIONAL = 0x10
 SETTINGS = ["log.cleaner.backoff.ms=100", "log.cleaner.delete.retention.ms=100", "log.cleaner.min.cleanable.ratio=0",

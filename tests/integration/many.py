@@ -6,8 +6,8 @@ import struct
 import threading
 import time
 
-from harness import Broker
-from wire import text
+from tests.integration.wire import text
+from tests.support.harness import Broker
 
 PRODUCE, FETCH = 0, 1
 MEBI = 1 << 20

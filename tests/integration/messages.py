@@ -7,16 +7,13 @@ versions. A name that no version has is an error.
 import io
 import pathlib
 import struct
-import sys
 import time
 import uuid
 
-from wire import Wire
+from src.protocol.generator import language
+from tests.integration.wire import Wire
 
 PROTOCOL = pathlib.Path(__file__).resolve().parents[2] / "src/protocol"
-sys.path.append(str(PROTOCOL))
-from generator import language  # noqa: E402  (needs the path above)
-
 SCHEMA = language.load(PROTOCOL / "schema")
 APIS = {api.name: api for api in SCHEMA.apis}
 MESSAGES = {message.name: message for message in SCHEMA.messages}

@@ -13,10 +13,9 @@ import time
 import unittest
 import urllib.request
 
-from harness import Broker, cli, free_port, run
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from wire import Wire, batch, record, seal
+from tests.integration.messages import Connection
+from tests.integration.wire import Wire, batch, record, seal
+from tests.support.harness import Broker, LocalCluster, cli, free_port, run, wait_until
 
 
 class Observed(Broker):

@@ -7,12 +7,12 @@ import itertools
 import struct
 import unittest
 
-from fake_clock import FakeClock, remove_shared_memory
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from mirror_switch_test import TwoSites, backfill, call, commit, committed, open_transaction, said
-from mirror_test import trim
-from mirrors import do, failure, findings, group_states, partition, records, rows, wait_for
+from tests.integration.fake_clock import FakeClock, remove_shared_memory
+from tests.integration.messages import Connection
+from tests.integration.mirror_switch_test import TwoSites, backfill, call, commit, committed, open_transaction, said
+from tests.integration.mirror_test import trim
+from tests.integration.mirrors import do, failure, findings, group_states, partition, records, rows, wait_for
+from tests.support.harness import LocalCluster, wait_until
 
 HOURLY = "--set sync.interval.ms=3600000"
 UNCHECKED = "The groups here could not be checked against the source"

@@ -12,12 +12,11 @@ import time
 import unittest
 import urllib.parse
 
-from console_client import Node
-from harness import cli, run
-from local_cluster import wait_until
-from mirror_switch_test import commit, committed, open_transaction
-from mirrors import Rewriter, behind_link, create, do, failure, notes, records, rows, wait_for
-from registry_client import avro, with_listeners
+from tests.integration.console_client import Node
+from tests.integration.mirror_switch_test import commit, committed, open_transaction
+from tests.integration.mirrors import Rewriter, behind_link, create, do, failure, notes, records, rows, wait_for
+from tests.integration.registry_client import avro, with_listeners
+from tests.support.harness import cli, run, wait_until
 
 
 def partitions_of(response):

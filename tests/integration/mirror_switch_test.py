@@ -6,13 +6,14 @@ import re
 import time
 import unittest
 
-import wire
-from console_client import AUTHORIZER, Console, Node
-from harness import cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from mirror_test import setting, trim
-from mirrors import Procedure, create, do, failure, findings, group_states, notes, partition, records, rows, wait_for
+from tests.integration import wire
+from tests.integration.console_client import AUTHORIZER, Console, Node
+from tests.integration.messages import Connection
+from tests.integration.mirror_test import setting, trim
+from tests.integration.mirrors import (
+    Procedure, create, do, failure, findings, group_states, notes, partition, records, rows, wait_for,
+)
+from tests.support.harness import LocalCluster, cli, wait_until
 
 FAST_RETENTION = "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0"
 QUICKLY = "--timeout-ms 1500"

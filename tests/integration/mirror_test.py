@@ -5,12 +5,11 @@ import contextlib
 import subprocess
 import unittest
 
-from console_client import Console, Node
-from harness import OTTLA, cli, free_port
-from local_cluster import states, wait_until
-from messages import Connection
-from mirrors import create, do, failure, group_states, notes, partition, records, rows, wait_for
-from registry_client import avro, with_listeners
+from tests.integration.console_client import Console, Node
+from tests.integration.messages import Connection
+from tests.integration.mirrors import create, do, failure, group_states, notes, partition, records, rows, wait_for
+from tests.integration.registry_client import avro, with_listeners
+from tests.support.harness import OTTLA, cli, free_port, states, wait_until
 
 READ_ONLY = 42205
 

@@ -13,9 +13,8 @@ import struct
 import threading
 import time
 
-from harness import OTTLA, cli, free_port, run
-from local_cluster import wait_until
-from messages import APIS, Codec, read_unsigned
+from tests.integration.messages import APIS, Codec, read_unsigned
+from tests.support.harness import OTTLA, cli, free_port, run, wait_until
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/MIRRORING.md"
 

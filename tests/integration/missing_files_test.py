@@ -9,10 +9,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from harness import Broker, cli, run
-from local_cluster import LocalCluster, ask, wait_until
-from segments import batches
-from tiered import FAST, LAST_UPLOADED, LOCAL_START, LOG_END, LOG_START, consume, create, offset, produce, three_nodes
+from tests.integration.segments import batches
+from tests.integration.tiered import (
+    FAST, LAST_UPLOADED, LOCAL_START, LOG_END, LOG_START, consume, create, offset, produce, three_nodes,
+)
+from tests.support.harness import Broker, LocalCluster, ask, cli, run, wait_until
 
 RECORDS = [f"{number:05d} {'x' * 2000}" for number in range(2200)]
 PLAIN = ["segment.bytes=1048576", "retention.ms=-1"]

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import unittest
 
-from harness import Broker, cli, run
+from tests.support.harness import Broker, cli, run
 
 MEGABYTE = 1_000_000
 

@@ -6,9 +6,8 @@ import pathlib
 import subprocess
 import unittest
 
-from harness import OTTLA, Broker, cli
-from local_cluster import LocalCluster, ask, wait_until
-from tool_session import ottla_tool
+from tests.integration.tool_session import ottla_tool
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, wait_until
 
 
 def throttles(cluster, *resource):

@@ -7,11 +7,10 @@ import threading
 import unittest
 import urllib.request
 
-from harness import cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from tool_session import ottla_tool
-from wire import record, seal
+from tests.integration.messages import Connection
+from tests.integration.tool_session import ottla_tool
+from tests.integration.wire import record, seal
+from tests.support.harness import LocalCluster, cli, wait_until
 
 TOPICS = ("t", "__consumer_offsets", "__transaction_state")
 MOVES = 40

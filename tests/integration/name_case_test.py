@@ -8,12 +8,11 @@ import shutil
 import tempfile
 import unittest
 
-import mirrors
-from harness import Broker, cli
-from local_cluster import LocalCluster, ask, wait_until
-from messages import Connection, error_codes
-from slow_readers_test import mounted
-from tiered import FAST, consume, create, produce, restore, wait_for_backup
+from tests.integration import mirrors
+from tests.integration.messages import Connection, error_codes
+from tests.integration.slow_readers_test import mounted
+from tests.integration.tiered import FAST, consume, create, produce, restore, wait_for_backup
+from tests.support.harness import Broker, LocalCluster, ask, cli, wait_until
 
 INVALID_TOPIC = 17
 COLLISION = "Topic 'Orders' collides with existing topic 'orders': their names differ only in case"

@@ -4,8 +4,8 @@ import contextlib
 import re
 import unittest
 
-from harness import Broker, cli
-from wire import Wire, batch, text
+from tests.integration.wire import Wire, batch, text
+from tests.support.harness import Broker, cli
 
 INIT_PRODUCER_ID = 22
 NO_TIMEOUT = b"\0\0\0\0"

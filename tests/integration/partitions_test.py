@@ -3,8 +3,8 @@
 kill and after a clean stop."""
 import time
 
-from many import Limited, fetch, produce
-from wire import Wire, batch
+from tests.integration.many import Limited, fetch, produce
+from tests.integration.wire import Wire, batch
 
 PARTITIONS = 2000
 FILES = 400

@@ -11,9 +11,8 @@ import struct
 import time
 import unittest
 
-from harness import Broker, cli
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from wire import Wire, text
+from tests.integration.wire import Wire, text
+from tests.support.harness import Broker, LocalCluster, ask, cli, is_ready, wait_until
 
 ALTER_REPLICA_LOG_DIRS = 34
 INVALID_REPLICA_ASSIGNMENT = 39

@@ -13,8 +13,8 @@ import tempfile
 import unittest
 from unittest import mock
 
-from harness import OTTLA, run
-from testing_page import write_examples
+from tests.integration.testing_page import write_examples
+from tests.support.harness import OTTLA, run
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "python"))
 import ottla  # noqa: E402

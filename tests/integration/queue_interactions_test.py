@@ -5,11 +5,12 @@ import pathlib
 import time
 import unittest
 
-from harness import Broker, cli
-from local_cluster import LocalCluster, ask, wait_until
-from log_shapes_test import COMPACTED, headers
-from share_delivery_test import ACCEPT, REJECT, SHORT, Consumer, Producer, Session, ShareGroup, Topic, acks
-from wire import record, seal
+from tests.integration.log_shapes_test import COMPACTED, headers
+from tests.integration.share_delivery_test import (
+    ACCEPT, REJECT, SHORT, Consumer, Producer, Session, ShareGroup, Topic, acks,
+)
+from tests.integration.wire import record, seal
+from tests.support.harness import Broker, LocalCluster, ask, cli, wait_until
 
 HOUR = 3_600_000
 HEADERS = {"ottla.delivery.headers.enable": "true"}

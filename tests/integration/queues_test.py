@@ -6,21 +6,10 @@ import time
 import unittest
 import urllib.request
 
-from harness import Broker, cli, free_port
-from local_cluster import ask, wait_until
-from share_delivery_test import (
-    ACCEPT,
-    REJECT,
-    RELEASE,
-    SHORT,
-    Consumer,
-    Producer,
-    Session,
-    ShareGroup,
-    Topic,
-    acks,
-    batch,
+from tests.integration.share_delivery_test import (
+    ACCEPT, REJECT, RELEASE, SHORT, Consumer, Producer, Session, ShareGroup, Topic, acks, batch,
 )
+from tests.support.harness import Broker, ask, cli, free_port, wait_until
 
 ORDERED = {"ottla.share.ordering": "key"}
 

@@ -12,12 +12,11 @@ import tempfile
 import time
 import unittest
 
-from group_members import SETTINGS, ShareMember, caller
-from harness import Broker, run
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from tiered import FAST, LOCAL_START, offset
-from wire import crc32c, record, seal
+from tests.integration.group_members import SETTINGS, ShareMember, caller
+from tests.integration.messages import Connection
+from tests.integration.tiered import FAST, LOCAL_START, offset
+from tests.integration.wire import crc32c, record, seal
+from tests.support.harness import Broker, LocalCluster, run, wait_until
 
 SEGMENTS, BATCHES = 80, 1000
 FETCHES = 10

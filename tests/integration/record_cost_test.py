@@ -10,9 +10,8 @@ import time
 import unittest
 import urllib.request
 
-from harness import OTTLA, Broker, cli, free_port
-from local_cluster import LocalCluster, wait_until
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import OTTLA, Broker, LocalCluster, cli, free_port, wait_until
 
 PRODUCE = ("produce", "t", "--key-separator", ":")
 

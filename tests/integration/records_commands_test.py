@@ -9,10 +9,10 @@ import json
 import pathlib
 import unittest
 
-from harness import Broker, cli, run
-from messages import Connection
-from terminal import at_terminal
-from wire import record, seal
+from tests.integration.messages import Connection
+from tests.integration.terminal import at_terminal
+from tests.integration.wire import record, seal
+from tests.support.harness import Broker, cli, run
 
 TRANSACTIONAL = 0x10
 

@@ -7,9 +7,8 @@ import signal
 import subprocess
 import unittest
 
-from dead_letters import DeadLetters
-from harness import OTTLA, cli
-from local_cluster import LocalCluster, ask, is_ready, wait_until
+from tests.integration.dead_letters import DeadLetters
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, is_ready, wait_until
 
 
 class Redrive(unittest.TestCase):

@@ -4,10 +4,9 @@
 import contextlib
 import unittest
 
-from harness import cli
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from messages import Connection
-from runbooks_test import start_together
+from tests.integration.messages import Connection
+from tests.integration.runbooks_test import start_together
+from tests.support.harness import LocalCluster, ask, cli, is_ready, wait_until
 
 
 def health(node):

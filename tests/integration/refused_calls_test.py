@@ -8,10 +8,10 @@ import sys
 import time
 import unittest
 
-from harness import OTTLA, Broker, run
-from many import Limited, produce
-from mounts_test import InNamespace
-from wire import Wire, batch
+from tests.integration.many import Limited, produce
+from tests.integration.mounts_test import InNamespace
+from tests.integration.wire import Wire, batch
+from tests.support.harness import OTTLA, Broker, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 PARTITIONS = 80  # Enough for a checkpoint to use syncfs.

@@ -8,8 +8,8 @@ import pathlib
 import struct
 import time
 
-import wire
-from harness import cli, free_port
+from tests.integration import wire
+from tests.support.harness import cli, free_port
 
 
 class Http:

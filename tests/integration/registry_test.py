@@ -11,11 +11,10 @@ import unittest
 import urllib.request
 import uuid
 
-import wire
-from harness import Broker, cli, free_port
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from registry_client import avro, compact, framed, keyed_batch, schema_record, with_listeners
+from tests.integration import wire
+from tests.integration.messages import Connection
+from tests.integration.registry_client import avro, compact, framed, keyed_batch, schema_record, with_listeners
+from tests.support.harness import Broker, LocalCluster, cli, free_port, wait_until
 
 INVALID_TOPIC, INVALID_RECORD = 17, 87
 STRATEGY = "io.confluent.kafka.serializers.subject.{}NameStrategy"

@@ -5,8 +5,8 @@ import pathlib
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, run
-from tiered import FAST, LOG_START, consume, create, offset, produce, wait_until_remote
+from tests.integration.tiered import FAST, LOG_START, consume, create, offset, produce, wait_until_remote
+from tests.support.harness import OTTLA, Broker, run
 
 LINES = [f"{number:01000}" for number in range(2500)]
 

@@ -11,9 +11,9 @@ import time
 import unittest
 import urllib.request
 
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from metrics_test import Observed, records
+from tests.integration.messages import Connection
+from tests.integration.metrics_test import Observed, records
+from tests.support.harness import LocalCluster, wait_until
 
 DELAY = 0.4
 

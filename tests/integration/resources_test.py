@@ -8,9 +8,9 @@ import threading
 import time
 import unittest
 
-from many import Limited, produce
-from messages import Connection
-from wire import batch
+from tests.integration.many import Limited, produce
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
 
 MEBI = 1 << 20
 

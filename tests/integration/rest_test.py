@@ -12,10 +12,9 @@ import threading
 import time
 import unittest
 
-from console_client import SecuredCluster
-from harness import OTTLA, Broker, cli, free_port, run
-from local_cluster import LocalCluster, wait_until
-from registry_client import Http, avro, compact, with_listeners
+from tests.integration.console_client import SecuredCluster
+from tests.integration.registry_client import Http, avro, compact, with_listeners
+from tests.support.harness import OTTLA, Broker, LocalCluster, cli, free_port, run, wait_until
 
 PROTO = 'syntax = "proto3"; message M { int32 n = 1; }'
 

@@ -6,9 +6,8 @@ import shutil
 import tempfile
 import unittest
 
-from harness import Broker
-from local_cluster import wait_until
-from tiered import CONTINUOUS, lose_disks, points, restore
+from tests.integration.tiered import CONTINUOUS, lose_disks, points, restore
+from tests.support.harness import Broker, wait_until
 
 
 def numbers(first, end):

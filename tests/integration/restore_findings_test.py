@@ -9,30 +9,16 @@ import tempfile
 import time
 import unittest
 
-from continuous_backup_test import KEYED, SMALL, TOPICS, Transaction, call, lines
-from fake_clock import with_clock
-from harness import Broker, cli
-from local_cluster import ask, states, wait_until
-from messages import Connection, error_codes
-from mirrors import Procedure, do
-from restore_case import RestoreCase, numbers
-from tiered import (
-    LOCAL_START,
-    LOG_END,
-    LOG_START,
-    TIERED,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    offset,
-    points,
-    produce,
-    report_of,
-    restore,
-    three_nodes,
-    wait_for_backup,
+from tests.integration.continuous_backup_test import KEYED, SMALL, TOPICS, Transaction, call, lines
+from tests.integration.fake_clock import with_clock
+from tests.integration.messages import Connection, error_codes
+from tests.integration.mirrors import Procedure, do
+from tests.integration.restore_case import RestoreCase, numbers
+from tests.integration.tiered import (
+    LOCAL_START, LOG_END, LOG_START, TIERED, consume, create, doctor, lose_disks, offset, points, produce, report_of,
+    restore, three_nodes, wait_for_backup,
 )
+from tests.support.harness import Broker, ask, cli, states, wait_until
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/RESTORE.md"
 NO_UPLOADS = "remote.log.manager.copy.max.bytes.per.second=1"

@@ -7,12 +7,13 @@ import shutil
 import tempfile
 import unittest
 
-from harness import Broker, cli, free_port
-from local_cluster import LocalCluster, ask, states, wait_until
-from messages import Connection
-from restore_test import COMPACTED
-from runbooks_test import start_together
-from tiered import FAST, consume, create, doctor, lose_disks, points, produce, restore, three_nodes, wait_for_backup
+from tests.integration.messages import Connection
+from tests.integration.restore_test import COMPACTED
+from tests.integration.runbooks_test import start_together
+from tests.integration.tiered import (
+    FAST, consume, create, doctor, lose_disks, points, produce, restore, three_nodes, wait_for_backup,
+)
+from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, states, wait_until
 
 LINES = [f"line-{number}" for number in range(10)]
 

@@ -10,13 +10,12 @@ import subprocess
 import termios
 import unittest
 
-from continuous_backup_test import KEYED, TOPICS
-from harness import OTTLA, Broker
-from local_cluster import wait_until
-from mirrors import do
-from restore_case import RestoreCase
-from tiered import consume, create, produce, restore, wait_for_backup
-from wire import crc32c
+from tests.integration.continuous_backup_test import KEYED, TOPICS
+from tests.integration.mirrors import do
+from tests.integration.restore_case import RestoreCase
+from tests.integration.tiered import consume, create, produce, restore, wait_for_backup
+from tests.integration.wire import crc32c
+from tests.support.harness import OTTLA, Broker, wait_until
 
 PIPE_BYTES = 4096
 ROUNDS = int(os.environ.get("OTTLA_ROUNDS", "40"))

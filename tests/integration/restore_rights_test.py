@@ -7,12 +7,10 @@ import pathlib
 import re
 import unittest
 
-from free_ports import free_port
-from harness import OTTLA, Broker, cli, run
-from local_cluster import ask, wait_until
-from mirrors import do
-from restore_case import RestoreCase
-from tiered import create, lose_disks, produce, restore, three_nodes, wait_for_backup
+from tests.integration.mirrors import do
+from tests.integration.restore_case import RestoreCase
+from tests.integration.tiered import create, lose_disks, produce, restore, three_nodes, wait_for_backup
+from tests.support.harness import OTTLA, Broker, ask, cli, free_port, run, wait_until
 
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 

@@ -6,25 +6,11 @@ import pathlib
 import tempfile
 import unittest
 
-from harness import OTTLA, START_LIMIT_SECONDS, Broker, cli, run
-from local_cluster import LocalCluster, ask, states, wait_until
-from tiered import (
-    FAST,
-    LOG_START,
-    TIERED,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    offset,
-    orphans,
-    produce,
-    report_of,
-    restore,
-    three_nodes,
-    wait_for_backup,
-    wait_until_remote,
+from tests.integration.tiered import (
+    FAST, LOG_START, TIERED, consume, create, doctor, lose_disks, offset, orphans, produce, report_of, restore,
+    three_nodes, wait_for_backup, wait_until_remote,
 )
+from tests.support.harness import OTTLA, START_LIMIT_SECONDS, Broker, LocalCluster, ask, cli, run, states, wait_until
 
 COMPACTED = ["cleanup.policy=compact"]
 KEYED = ("--key-separator", ":")

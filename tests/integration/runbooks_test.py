@@ -11,9 +11,8 @@ import re
 import shutil
 import unittest
 
-from dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, having, voters
-from harness import cli, free_port
-from local_cluster import LocalCluster, Node, ask, is_ready, states, wait_until
+from tests.integration.dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, having, voters
+from tests.support.harness import LocalCluster, Node, ask, cli, free_port, is_ready, states, wait_until
 
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 RECORDS = [b"record %d" % number for number in range(300)]

@@ -15,10 +15,8 @@ import sys
 import tempfile
 import unittest
 
-from free_ports import free_port
-from harness import cli
-from local_cluster import wait_until
-from sandboxes import PROGRAM, Sandbox, state_of
+from tests.integration.sandboxes import PROGRAM, Sandbox, state_of
+from tests.support.harness import cli, free_port, wait_until
 
 LONG_WAIT = json.dumps({"command": "wait_for_group", "group": "none", "timeout_ms": 600_000})
 

@@ -11,12 +11,11 @@ import subprocess
 import unittest
 import urllib.request
 
-from group_members import ShareMember, StreamsMember, caller, counting_topology
-from harness import Broker, cli, run
-from local_cluster import wait_until
-from messages import Connection
-from sandboxes import PROGRAM, Sandbox, state_of
-from wire import batch
+from tests.integration.group_members import ShareMember, StreamsMember, caller, counting_topology
+from tests.integration.messages import Connection
+from tests.integration.sandboxes import PROGRAM, Sandbox, state_of
+from tests.integration.wire import batch
+from tests.support.harness import Broker, cli, run, wait_until
 
 SHARE_KEY = "g:AAAAAAAAAAAAAAAAAAAAAQ:0"
 

@@ -6,7 +6,7 @@ import os
 import pathlib
 import subprocess
 
-from harness import OTTLA, STOP_LIMIT_SECONDS
+from tests.support.harness import OTTLA, STOP_LIMIT_SECONDS
 
 PROGRAM = os.path.abspath(OTTLA)
 

@@ -9,9 +9,9 @@ import unittest
 import urllib.request
 import uuid
 
-from command_case import CommandCase
-from console_client import Console, Node, SecuredCluster
-from harness import Broker, cli, free_port, run
+from tests.integration.command_case import CommandCase
+from tests.integration.console_client import Console, Node, SecuredCluster
+from tests.support.harness import Broker, cli, free_port, run
 
 MONEY = 'syntax = "proto3"; message Money { int64 cents = 1; %s }'
 ORDER = 'syntax = "proto3"; import "m.proto"; message Other {} message Order { Money total = 1; }'

@@ -13,7 +13,7 @@ import textwrap
 import time
 import unittest
 
-from harness import OTTLA, run
+from tests.support.harness import OTTLA, run
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/SECURITY.md"
 LIMIT_SECONDS = 60

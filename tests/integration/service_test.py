@@ -15,8 +15,7 @@ import unittest
 import urllib.request
 from unittest import mock
 
-from harness import OTTLA, Broker, cli, free_port, run
-from local_cluster import LocalCluster, wait_until
+from tests.support.harness import OTTLA, Broker, LocalCluster, cli, free_port, run, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 

@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, Broker, cli, free_port
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 SECRET = "7654321"

@@ -4,18 +4,16 @@
 import json
 import pathlib
 import subprocess
-import sys
 import time
 import unittest
 import urllib.request
 
-from harness import OTTLA, Broker, cli, free_port
-from local_cluster import wait_until
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support/kafka"))
-from fixtures import Producer, Topic, batch
-from session import Session
-from share_fixtures import ACCEPT, REJECT, RELEASE, ShareGroup, ShareSession, acks, acquired, results
+from tests.support.harness import OTTLA, Broker, cli, free_port, wait_until
+from tests.support.kafka.fixtures import Producer, Topic, batch
+from tests.support.kafka.session import Session
+from tests.support.kafka.share_fixtures import (
+    ACCEPT, REJECT, RELEASE, ShareGroup, ShareSession, acks, acquired, results,
+)
 
 MAX_SESSIONS = 5
 SHORT = {"max_wait_ms": 50}

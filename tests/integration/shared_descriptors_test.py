@@ -6,10 +6,9 @@ import http.client
 import select
 import unittest
 
-from harness import Broker
-from local_cluster import wait_until
-from registry_client import with_listeners
-from wire import Wire
+from tests.integration.registry_client import with_listeners
+from tests.integration.wire import Wire
+from tests.support.harness import Broker, wait_until
 
 LIMITS = ["ottla.open.files=1024", "ottla.shards=1"]
 

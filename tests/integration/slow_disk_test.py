@@ -6,11 +6,10 @@ import subprocess
 import time
 import unittest
 
-from agreement_test import create_on, series
-from console_client import Console, Node
-from harness import cli
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from wire import Wire, batch
+from tests.integration.agreement_test import create_on, series
+from tests.integration.console_client import Console, Node
+from tests.integration.wire import Wire, batch
+from tests.support.harness import LocalCluster, ask, cli, is_ready, wait_until
 
 THREADS = "ottla.io.uring.enable=false"
 SYNCS = "pwritev2,fdatasync"

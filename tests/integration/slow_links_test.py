@@ -13,12 +13,11 @@ import threading
 import time
 import unittest
 
-from harness import Broker, cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from mirrors import SlowLink
-from registry_client import with_listeners
-from wire import Wire, batch, text
+from tests.integration.messages import Connection
+from tests.integration.mirrors import SlowLink
+from tests.integration.registry_client import with_listeners
+from tests.integration.wire import Wire, batch, text
+from tests.support.harness import Broker, LocalCluster, cli, wait_until
 
 MIB = 1024 * 1024
 SMALL_NODE = ("ottla.shards=1", f"ottla.memory.bytes={32 * MIB}")

@@ -11,10 +11,9 @@ import time
 import unittest
 import urllib.request
 
-from harness import Broker, cli, free_port, run
-from local_cluster import ask, wait_until
-from messages import Connection, error_codes
-from wire import batch
+from tests.integration.messages import Connection, error_codes
+from tests.integration.wire import batch
+from tests.support.harness import Broker, ask, cli, free_port, run, wait_until
 
 MEBIBYTE = 1 << 20
 SETTINGS = ("ottla.shards=2", "socket.send.buffer.bytes=102400", "log.retention.check.interval.ms=100")

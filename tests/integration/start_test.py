@@ -15,8 +15,8 @@ import tempfile
 import time
 import unittest
 
-from harness import OTTLA, Broker, cli, free_port, run
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import OTTLA, Broker, cli, free_port, run
 
 # A broker that waited for the session of its own earlier registration would wait 9 s (broker.session.timeout.ms).
 SESSION_SECONDS = 9

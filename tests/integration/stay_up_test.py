@@ -10,11 +10,10 @@ import ssl
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, cli, run
-from local_cluster import wait_until
-from many import Limited
-from messages import Codec, Connection, error_codes
-from wire import batch
+from tests.integration.many import Limited
+from tests.integration.messages import Codec, Connection, error_codes
+from tests.integration.wire import batch
+from tests.support.harness import OTTLA, Broker, cli, run, wait_until
 
 COORDINATOR_NOT_AVAILABLE = 15
 KAFKA_STORAGE_ERROR = 56

@@ -6,9 +6,8 @@ import shutil
 import tempfile
 import unittest
 
-from harness import cli
-from local_cluster import is_ready, wait_until
-from tiered import consume, create, produce, three_nodes, wait_until_remote
+from tests.integration.tiered import consume, create, produce, three_nodes, wait_until_remote
+from tests.support.harness import cli, is_ready, wait_until
 
 LINES = [f"{number:01000}" for number in range(2500)]
 

@@ -4,9 +4,9 @@
 import random
 import unittest
 
-from harness import Broker
-from messages import Connection
-from wire import batch, record, seal
+from tests.integration.messages import Connection
+from tests.integration.wire import batch, record, seal
+from tests.support.harness import Broker
 
 PARTITIONS = 16
 

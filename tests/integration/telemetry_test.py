@@ -10,7 +10,7 @@ import struct
 import unittest
 import uuid
 
-from metrics_test import Observed
+from tests.integration.metrics_test import Observed
 
 CLIENT_METRICS, GZIP = 16, 1
 INVALID_CONFIG, INVALID_REQUEST, UNSUPPORTED_COMPRESSION, INVALID_RECORD = 40, 42, 76, 87

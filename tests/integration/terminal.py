@@ -6,7 +6,7 @@ import os
 import pty
 import subprocess
 
-from harness import OTTLA
+from tests.support.harness import OTTLA
 
 
 def at_terminal(*words, typed=b"", name="ottla"):

@@ -5,9 +5,8 @@ import contextlib
 import json
 import shutil
 
-from harness import OTTLA, cli, run
-from local_cluster import LocalCluster, ask, wait_until
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, run, wait_until
 
 LOG_END, LOG_START, LOCAL_START, LAST_UPLOADED, FIRST_NOT_UPLOADED = -1, -2, -4, -5, -6
 CONTINUOUS = [

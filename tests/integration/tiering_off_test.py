@@ -6,11 +6,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import cli
-from local_cluster import ask, is_ready, wait_until
-from messages import Connection
-from segments import batches
-from tiered import LAST_UPLOADED, LOCAL_START, LOG_START, consume, offset, produce, three_nodes
+from tests.integration.messages import Connection
+from tests.integration.segments import batches
+from tests.integration.tiered import LAST_UPLOADED, LOCAL_START, LOG_START, consume, offset, produce, three_nodes
+from tests.support.harness import ask, cli, is_ready, wait_until
 
 RECORDS = [f"{number:05d} {'x' * 5000}" for number in range(800)]
 OFF = ["--config=remote.storage.enable=false", "--config=remote.log.delete.on.disable=true"]

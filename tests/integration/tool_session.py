@@ -13,8 +13,7 @@ import re
 import struct
 import subprocess
 
-from harness import OTTLA, cli
-from local_cluster import LocalCluster, ask, wait_until
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, wait_until
 
 TRANSCRIPT = pathlib.Path(__file__).with_suffix(".txt")
 # Log lines, deprecation warnings and advertising of the Java tools.

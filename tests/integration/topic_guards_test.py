@@ -5,9 +5,8 @@ import contextlib
 import tempfile
 import unittest
 
-from harness import Broker, cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection, error_codes
+from tests.integration.messages import Connection, error_codes
+from tests.support.harness import Broker, LocalCluster, cli, wait_until
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 POLICY_VIOLATION = 44

@@ -11,14 +11,15 @@ import time
 import unittest
 from unittest import mock
 
-from disk_full_test import small_disk
-from harness import OTTLA, Broker, cli
-from local_cluster import LocalCluster, ask, states, wait_until
-from messages import Connection
-from restore_test import flip_a_bit
-from runbooks_test import start_together
-from tiered import FAST, consume, create, lose_disks, orphans, produce, restore, wait_for_backup, wait_until_remote
-from wire import Wire, batch, record, seal
+from tests.integration.disk_full_test import small_disk
+from tests.integration.messages import Connection
+from tests.integration.restore_test import flip_a_bit
+from tests.integration.runbooks_test import start_together
+from tests.integration.tiered import (
+    FAST, consume, create, lose_disks, orphans, produce, restore, wait_for_backup, wait_until_remote,
+)
+from tests.integration.wire import Wire, batch, record, seal
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, states, wait_until
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs" / "RECOVERY.md"
 LINES = [f"{number:01000}" for number in range(2500)]
@@ -148,7 +149,7 @@ class OneNode(Case):
     def on_small_disk(self):
         """The trash gives way at 640 MiB used, and writes fail at 896. The journal grows with the flusher's delay,
         so both the first limit and the gap leave room for well over its 128 MiB of entries."""
-        self.enterContext(mock.patch("disk_full_test.SIZE", 1 << 30))
+        self.enterContext(mock.patch("tests.integration.disk_full_test.SIZE", 1 << 30))
         return self.enterContext(Broker("ottla.shards=1", directory=self.enterContext(small_disk())))
 
     def test_the_oldest_topic_gives_way_before_a_write_fails(self):
@@ -179,7 +180,7 @@ class OneNode(Case):
     def test_the_trash_gives_way_before_the_balancer_relieves_a_disk(self):
         cluster = LocalCluster(1)
         node = cluster.nodes[0]
-        with mock.patch("disk_full_test.SIZE", 512 << 20):
+        with mock.patch("tests.integration.disk_full_test.SIZE", 512 << 20):
             node.data = f"{self.enterContext(small_disk())}/data"
         node.overrides += [f"log.dirs={node.data}", "default.replication.factor=1", "ottla.shards=1"]
         self.enterContext(cluster)

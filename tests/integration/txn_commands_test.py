@@ -3,9 +3,9 @@
 import json
 import unittest
 
-from harness import Broker, cli
-from messages import Connection
-from wire import record, seal
+from tests.integration.messages import Connection
+from tests.integration.wire import record, seal
+from tests.support.harness import Broker, cli
 
 TRANSACTIONAL, PRODUCER_FENCED = 0x10, 90
 

@@ -9,9 +9,8 @@ import subprocess
 import threading
 import unittest
 
-from harness import OTTLA, cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, LocalCluster, cli, wait_until
 
 # Less than the 30 s after which a command gives up a request.
 LIMIT_SECONDS = 20

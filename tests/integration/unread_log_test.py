@@ -9,9 +9,8 @@ import threading
 import unittest
 import urllib.request
 
-from harness import Broker, free_port
-from local_cluster import wait_until
-from messages import Connection
+from tests.integration.messages import Connection
+from tests.support.harness import Broker, free_port, wait_until
 
 
 class UnreadLog(unittest.TestCase):

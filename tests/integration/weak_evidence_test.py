@@ -9,24 +9,14 @@ import unittest
 import urllib.request
 from unittest import mock
 
-from disk_full_test import small_disk
-from fake_clock import with_clock
-from harness import OTTLA, Broker, cli, run
-from local_cluster import LocalCluster, ask, states, wait_until
-from restore_guards_test import refusal_of_start
-from tiered import (
-    FAST,
-    FIRST_NOT_UPLOADED,
-    consume,
-    create,
-    offset,
-    points,
-    produce,
-    restore,
-    three_nodes,
-    wait_until_remote,
+from tests.integration.disk_full_test import small_disk
+from tests.integration.fake_clock import with_clock
+from tests.integration.restore_guards_test import refusal_of_start
+from tests.integration.tiered import (
+    FAST, FIRST_NOT_UPLOADED, consume, create, offset, points, produce, restore, three_nodes, wait_until_remote,
 )
-from trash_test import LINES, delete, folders, trash, warnings
+from tests.integration.trash_test import LINES, delete, folders, trash, warnings
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, run, states, wait_until
 
 TWO_DAYS = 2 * 86_400
 FOLDER = "__cluster_metadata-0"
@@ -101,7 +91,7 @@ class Clocks(unittest.TestCase):
 
 class DiskPressure(unittest.TestCase):
     def test_the_trash_keeps_small_logs_and_the_remote_part_of_large_ones(self):
-        self.enterContext(mock.patch("disk_full_test.SIZE", 1 << 30))
+        self.enterContext(mock.patch("tests.integration.disk_full_test.SIZE", 1 << 30))
         store = self.enterContext(tempfile.TemporaryDirectory())
         settings = (f"ottla.remote.storage={store}", *FAST, "ottla.shards=1", "ottla.disk.reserve.bytes=1048576")
         node = self.enterContext(Broker(*settings, directory=self.enterContext(small_disk())))

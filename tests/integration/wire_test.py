@@ -9,8 +9,8 @@ import struct
 import time
 import unittest
 
-from harness import Broker, cli, run
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.harness import Broker, cli, run
 
 
 class RawBytes(unittest.TestCase):

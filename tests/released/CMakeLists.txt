@@ -6,4 +6,4 @@ list(LENGTH releases release_count)
 math(EXPR timeout "150 * ${release_count}")
 # COST starts this longest test first, also in a new build tree.
 set_tests_properties(integration_released PROPERTIES LABELS "integration;short" TIMEOUT ${timeout} COST 300
-    ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;${python_environment}")

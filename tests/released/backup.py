@@ -7,10 +7,9 @@ import pathlib
 import shutil
 import tempfile
 
-import archive
-import remote_store
-from contents import LOG_END, line, list_offset
-from deployment import CONTINUOUS_BACKUP, Deployment, expect
+from tests.released import archive, remote_store
+from tests.released.contents import LOG_END, line, list_offset
+from tests.released.deployment import CONTINUOUS_BACKUP, Deployment, expect
 
 COPIED_TOPICS = ["compacted", "_schemas", "__consumer_offsets", "__share_group_state"]
 RESTORED_KINDS = {"cluster", "topic", "config", "quota", "user", "login", "fetch", "acl", "offset-at"}

@@ -11,11 +11,10 @@ import socket
 import subprocess
 import time
 
-import archive
-import workload
-from contents import password
-from deployment import MIRRORS, OTTLA, REMOTE_STORE, eventually, expect
-from harness import free_port
+from tests.released import archive, workload
+from tests.released.contents import password
+from tests.released.deployment import MIRRORS, OTTLA, REMOTE_STORE, eventually, expect
+from tests.support.harness import free_port
 
 USAGE_ERROR = 2
 ARCHIVES = ("stopped/", "killed/", "recovered/")

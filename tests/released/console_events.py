@@ -5,13 +5,10 @@ import json
 import time
 import types
 
-import archive
-import contents
-import workload
-from deployment import CONTINUOUS_BACKUP, OTTLA, Deployment, eventually, expect
-
-from fake_clock import with_clock  # isort: skip (deployment adds the path)
-from harness import run  # isort: skip
+from tests.integration.fake_clock import with_clock
+from tests.released import archive, contents, workload
+from tests.released.deployment import CONTINUOUS_BACKUP, OTTLA, Deployment, eventually, expect
+from tests.support.harness import run
 
 # The release that added the backup of every topic also added this file.
 FEATURE, FILE = CONTINUOUS_BACKUP, "node-1/.ottla-console-history"

@@ -10,9 +10,9 @@ import io
 import re
 import struct
 
-from deployment import INT32_MAX, TRANSACTION, expect
-from messages import error_codes, read_unsigned
-from segments import HEADER
+from tests.integration.messages import error_codes, read_unsigned
+from tests.integration.segments import HEADER
+from tests.released.deployment import INT32_MAX, TRANSACTION, expect
 
 HEADING = """What clients must find. "-" is null or empty; numbers for kinds are those of the protocol.
 cluster ID | topic NAME ID | partition TOPIC INDEX REPLICAS LOG_START LAST_STABLE END

@@ -4,12 +4,9 @@ without node 3, and the balancer has stored its loads. The recording needs strac
 
 import contextlib
 
-import archive
-import contents
-import workload
-from deployment import TRASH, Deployment, NotYet, eventually, expect
-
-from slow_disk_test import THREADS, slow_syncs  # isort: skip (deployment adds the path)
+from tests.integration.slow_disk_test import THREADS, slow_syncs
+from tests.released import archive, contents, workload
+from tests.released.deployment import TRASH, Deployment, NotYet, eventually, expect
 
 FEATURE = "ottla.slow.disk.handover.enable"
 NAME, HEADING = "degraded", contents.HEADING

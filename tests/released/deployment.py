@@ -6,14 +6,11 @@ import json
 import pathlib
 import signal
 import subprocess
-import sys
 import time
 
-import archive
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-from harness import OTTLA, START_LIMIT_SECONDS, Broker, free_port  # noqa: E402
-from messages import Connection, error_codes  # noqa: E402
+from tests.integration.messages import Connection, error_codes
+from tests.released import archive
+from tests.support.harness import OTTLA, START_LIMIT_SECONDS, Broker, free_port
 
 HOST = "127.0.0.1"
 TIMEOUT_SECONDS = 30

@@ -2,14 +2,10 @@
 """A mirror with a topic that was failed over, an adopted one that starts earlier than its source, a local topic whose
 name is in conflict, and a group that has moved."""
 
-import archive
-import contents
-import mirroring
-import workload
-from contents import line
-from deployment import CONTINUOUS_BACKUP, MIRRORS, Deployment, eventually, expect
-from mirroring import NAME as MIRROR
-from mirroring import READER
+from tests.released import archive, contents, mirroring, workload
+from tests.released.contents import line
+from tests.released.deployment import CONTINUOUS_BACKUP, MIRRORS, Deployment, eventually, expect
+from tests.released.mirroring import NAME as MIRROR, READER
 
 # The release that added the backup of every topic also added these keys to a mirror's metadata.
 FEATURE = CONTINUOUS_BACKUP

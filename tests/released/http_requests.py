@@ -8,9 +8,9 @@ import http.client
 import json
 import re
 
-from commands import json_fields, missing_fields
-from contents import password
-from deployment import eventually, expect
+from tests.released.commands import json_fields, missing_fields
+from tests.released.contents import password
+from tests.released.deployment import eventually, expect
 
 REQUEST = re.compile(r"(registry|rest|rest-anonymous) ([A-Z]+) (\S+)(?: (\w+)(\+gzip)?)?(?: (\{.*))?")
 

@@ -6,11 +6,10 @@ import http.client
 import re
 import subprocess
 
-import archive
-import subjects
-from contents import consume, line
-from deployment import Deployment
-from messages import APIS
+from tests.integration.messages import APIS
+from tests.released import archive, subjects
+from tests.released.contents import consume, line
+from tests.released.deployment import Deployment
 
 API_NAMES = {api.key: name for name, api in APIS.items()}
 RESOURCES = {"broker": (4, "1"), "topic": (2, "orders"), "group": (32, "simple"), "client-metrics": (16, "none")}

@@ -2,12 +2,9 @@
 """A mirror with a login, a copied ACL, copied group offsets, and a topic in each state.
 The archive also has its source, so that a later build can continue the copy."""
 
-import archive
-import commands
-import contents
-import workload
-from contents import LOG_END, line, list_offset
-from deployment import MIRRORS, Deployment, eventually, expect
+from tests.released import archive, commands, contents, workload
+from tests.released.contents import LOG_END, line, list_offset
+from tests.released.deployment import MIRRORS, Deployment, eventually, expect
 
 FEATURE = MIRRORS
 HEADING = "mirror SETTING VALUE | mirror-partition TOPIC PARTITION STATE"

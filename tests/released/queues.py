@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A share group with back-off, order by key, a delayed record and a dead letter."""
 
-import workload
-from contents import LOG_END, config_lines, line, list_offset
-from deployment import eventually, expect
-
-from group_members import ShareMember  # isort: skip (deployment adds the path)
+from tests.integration.group_members import ShareMember
+from tests.released import workload
+from tests.released.contents import LOG_END, config_lines, line, list_offset
+from tests.released.deployment import eventually, expect
 
 FEATURE = "ottla.share.waiting.bytes"
 HEADING = "The share group jobs is a queue; queues.py has the state of its records."

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Writes tests/released/NAME with the binary of a release.
 
@@ -15,20 +15,14 @@ import subprocess
 import sys
 import tempfile
 
-import archive
-import backup
-import commands
-import contents
-import http_requests
-import interfaces
-import recovery
-import relaxed
-import remote_store
-import subjects
-import tails
-import takeover
-from deployment import CONTINUOUS_BACKUP, OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect
-from workload import LAST_VALUE
+from tests.released import (
+    archive, backup, commands, contents, http_requests, interfaces, recovery, relaxed, remote_store, subjects, tails,
+    takeover,
+)
+from tests.released.deployment import (
+    CONTINUOUS_BACKUP, OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect,
+)
+from tests.released.workload import LAST_VALUE
 
 # The metadata log keeps the nodes' addresses, and a restored node may dial them before its peers register again.
 # No other test listens on this one.

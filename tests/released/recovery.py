@@ -4,12 +4,8 @@ metadata log, a log that is set aside, and a held restore point."""
 
 import shutil
 
-import archive
-import backup
-import contents
-import trash
-import workload
-from deployment import REMOTE_STORE, RESTORE_POINTS, TRASH, Deployment, eventually, expect
+from tests.released import archive, backup, contents, trash, workload
+from tests.released.deployment import REMOTE_STORE, RESTORE_POINTS, TRASH, Deployment, eventually, expect
 
 # The release that added the trash also added `ottla quorum recover`.
 FEATURE = TRASH

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A topic with relaxed durability, whose last record a kill leaves only in the pending file."""
 
-import archive
-import workload
+from tests.released import archive, workload
 
 # The release that added this setting also added the pending file.
 FEATURE = "ottla.commit.window.bytes"

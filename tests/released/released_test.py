@@ -6,21 +6,13 @@ import tempfile
 import time
 import unittest
 
-import archive
-import backup
-import commands
-import http_requests
-import interfaces
-import relaxed
-import remote_store
-import subjects
-import tails
-import workload
-from archive import rows
-from deployment import Deployment, eventually, expect
-
-from group_members import ShareMember, StreamsMember, counting_topology  # isort: skip (deployment adds the path)
-from harness import OTTLA, START_LIMIT_SECONDS, run  # isort: skip
+from tests.integration.group_members import ShareMember, StreamsMember, counting_topology
+from tests.released import (
+    archive, backup, commands, http_requests, interfaces, relaxed, remote_store, subjects, tails, workload,
+)
+from tests.released.archive import rows
+from tests.released.deployment import Deployment, eventually, expect
+from tests.support.harness import OTTLA, START_LIMIT_SECONDS, run
 
 RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
 # As in Kafka, DescribeConfigs has these only while they are set.

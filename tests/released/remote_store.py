@@ -3,10 +3,9 @@
 
 import re
 
-import archive
-import workload
-from contents import LOG_END, line, list_offset
-from deployment import REMOTE_STORE, eventually, expect
+from tests.released import archive, workload
+from tests.released.contents import LOG_END, line, list_offset
+from tests.released.deployment import REMOTE_STORE, eventually, expect
 
 FEATURE = REMOTE_STORE
 HEADING = "tiers TOPIC LOCAL_START LAST_UPLOADED | offset-at TOPIC TIMESTAMP OFFSET"

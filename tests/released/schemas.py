@@ -6,11 +6,9 @@ import string
 import struct
 import urllib.parse
 
-import archive
-import http_requests
-import workload
-from contents import line
-from deployment import REGISTRY, expect
+from tests.released import archive, http_requests, workload
+from tests.released.contents import line
+from tests.released.deployment import REGISTRY, expect
 
 FEATURE = REGISTRY
 HEADING = """schema SUBJECT VERSION ID GUID TYPE live|deleted REFERENCES PROPERTIES TEXT (percent-encoded)

@@ -4,11 +4,9 @@ The recording needs strace, which makes the disk slow enough for shards to share
 
 import re
 
-import archive
-import contents
-import workload
-from deployment import TRASH, Deployment, eventually, expect
-from wire import record, seal
+from tests.integration.wire import record, seal
+from tests.released import archive, contents, workload
+from tests.released.deployment import TRASH, Deployment, eventually, expect
 
 # The release that added the trash also added shared commits.
 FEATURE = TRASH

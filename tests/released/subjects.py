@@ -10,21 +10,11 @@ starts and ends the cluster of its `deployment(directory)`, and returns all line
 files lack.
 """
 
-import console_events
-import contents
-import degraded
-import failover
-import mirroring
-import queues
-import recovery
-import relaxed
-import remote_store
-import schemas
-import shared_commits
-import tails
-import takeover
-import trash
-from workload import Workload, create_topic
+from tests.released import (
+    console_events, contents, degraded, failover, mirroring, queues, recovery, relaxed, remote_store, schemas,
+    shared_commits, tails, takeover, trash,
+)
+from tests.released.workload import Workload, create_topic
 
 SUBJECTS = [remote_store, schemas, queues, trash, mirroring]
 INCIDENTS = [shared_commits, recovery, tails, takeover, degraded, failover, console_events]

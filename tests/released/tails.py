@@ -2,12 +2,10 @@
 """A backup with what the other archives are too small for: a list of objects, a topic that is left out, and offsets of
 transactions on both sides of a barrier. Every build must also restore it."""
 
-import archive
-import backup
-import contents
-import remote_store
-import workload
-from deployment import CONTINUOUS_BACKUP, INT32_MAX, REMOTE_STORE, RESTORE_POINTS, Deployment, eventually, expect
+from tests.released import archive, backup, contents, remote_store, workload
+from tests.released.deployment import (
+    CONTINUOUS_BACKUP, INT32_MAX, REMOTE_STORE, RESTORE_POINTS, Deployment, eventually, expect,
+)
 
 FEATURE = CONTINUOUS_BACKUP
 FEATURES = {REMOTE_STORE, RESTORE_POINTS, CONTINUOUS_BACKUP, "IncrementalAlterConfigs", "JoinGroup"}

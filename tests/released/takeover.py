@@ -4,11 +4,8 @@ The node is the result of that last restore, and has never started."""
 
 import shutil
 
-import archive
-import backup
-import contents
-import workload
-from deployment import CONTINUOUS_BACKUP, REMOTE_STORE, RESTORE_POINTS, Deployment, eventually
+from tests.released import archive, backup, contents, workload
+from tests.released.deployment import CONTINUOUS_BACKUP, REMOTE_STORE, RESTORE_POINTS, Deployment, eventually
 
 # The release that added the backup of every topic also added `ottla restore --reclaim`.
 FEATURE = CONTINUOUS_BACKUP

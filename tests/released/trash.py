@@ -5,10 +5,9 @@ Brokers empty the trash on a disk that has less than 12% free."""
 import base64
 import uuid
 
-import archive
-import workload
-from contents import line
-from deployment import TRASH, eventually
+from tests.released import archive, workload
+from tests.released.contents import line
+from tests.released.deployment import TRASH, eventually
 
 FEATURE = TRASH
 HEADING = "trash TOPIC ID STATE SINCE PARTITIONS COMPLETE BROKERS"

@@ -4,13 +4,12 @@
 import hashlib
 import struct
 
-import archive
-import contents
-from deployment import INT32_MAX, TRANSACTION, eventually, expect
-from group_members import ShareMember, StreamsMember, counting_topology
-from messages import APIS, Codec
-from record_codecs import gzip
-from wire import record, seal
+from tests.integration.group_members import ShareMember, StreamsMember, counting_topology
+from tests.integration.messages import APIS, Codec
+from tests.integration.record_codecs import gzip
+from tests.integration.wire import record, seal
+from tests.released import archive, contents
+from tests.released.deployment import INT32_MAX, TRANSACTION, eventually, expect
 
 # In the year 2100, so that neither records nor producer state ever get old.
 TIMESTAMP = 4_102_444_800_000

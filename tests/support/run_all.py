@@ -82,7 +82,7 @@ def watched_paths(root: pathlib.Path, step: str) -> tuple[str, ...]:
     table = read_table(root)
     paths = [path for part in parts for path in paths_of(table, part)]
     # The table gives some suites, such as `endurance`, no part of the product. They test all of it.
-    is_general = all(path.startswith("tests/suites/") for path in paths)
+    is_general = all(path.startswith(("tests/suites/", "tests/support/")) for path in paths)
     return (*paths, *(("src/", "include/") if is_general else ()))
 
 

@@ -11,6 +11,8 @@ import tempfile
 import unittest
 from unittest import mock
 
+TABLE = "src/a/ a\nsrc/b/ b c/* sim/quorum\nsrc/ assertions\ntests/support/harness/ a general\n"
+
 
 class RunAll(unittest.TestCase):
     def setUp(self):
@@ -18,7 +20,7 @@ class RunAll(unittest.TestCase):
         (self.root / "tests/support").mkdir(parents=True)
         self.runner = shutil.copy(pathlib.Path(__file__).with_name("run_all.py"), self.root / "tests/support")
         shutil.copy(pathlib.Path(__file__).with_name("change_table.py"), self.root / "tests/support")
-        (self.root / "tests/support/changed.txt").write_text("src/a/ a\nsrc/b/ b c/* sim/quorum\nsrc/ assertions\n")
+        (self.root / "tests/support/changed.txt").write_text(TABLE)
         (self.root / "build").mkdir()
         self.script("dev", "true")
         # A shell's background job inherits an ignored SIGINT, and would pass that on.
@@ -79,6 +81,8 @@ class RunAll(unittest.TestCase):
         expect(["asan"], ["a", "general"])
         self.script("tests/suites/b/helper", "new")
         expect([], ["b"])
+        self.script("tests/support/harness/broker.py", "new")
+        expect([], ["a", "general"])
 
     def git(self, *words):
         identity = ["-c", "user.name=t", "-c", "user.email=t@t", "-c", "commit.gpgsign=false"]

@@ -12,10 +12,9 @@ LINK = pathlib.Path(LINK_FOLDER.name, "ottla")
 X86_64, ARM64 = pathlib.Path(os.environ["OTTLA"]).resolve(), pathlib.Path(__file__).resolve().with_name("emulated")
 os.environ["OTTLA"] = str(LINK)
 
-import record  # noqa: E402
-import subjects  # noqa: E402
-from deployment import Deployment  # noqa: E402
-from released_test import Data  # noqa: E402
+from tests.released import record, subjects  # noqa: E402
+from tests.released.deployment import Deployment  # noqa: E402
+from tests.released.released_test import Data  # noqa: E402
 
 # No transaction may time out while an emulated writer is still at work.
 EXPIRY_MS = 3_600_000

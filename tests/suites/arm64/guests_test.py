@@ -8,11 +8,11 @@ import re
 import sys
 import unittest
 
-import load
-from debian_packages import debian_mirror
-from guest import Guest
-from guest_files import ARM64_4K, ARM64_16K
-from power_cuts import survive_power_cuts
+from tests.integration import load
+from tests.suites.kernels.guest import Guest
+from tests.suites.kernels.guest_files import ARM64_16K, ARM64_4K
+from tests.suites.kernels.power_cuts import survive_power_cuts
+from tests.support.debian_packages import debian_mirror
 
 UNIT_TESTS = pathlib.Path(__file__).resolve().parents[2] / "unit"
 # DirectIo expects sendfile, which Ottla does not use on btrfs.

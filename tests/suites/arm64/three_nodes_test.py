@@ -4,10 +4,10 @@
 import random
 import unittest
 
-import load
-from guest import LIMIT_SECONDS
-from local_cluster import LocalCluster, wait_until
-from power_cuts import Records, kafka
+from tests.integration import load
+from tests.suites.kernels.guest import LIMIT_SECONDS
+from tests.suites.kernels.power_cuts import Records, kafka
+from tests.support.harness import LocalCluster, wait_until
 
 RECORDS_PER_STEP = 100
 

@@ -29,13 +29,12 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support/kafka"))
-import suite  # noqa: E402  (needs the path above, and adds that of the harness)
-import harness  # noqa: E402
-import history  # noqa: E402
-from local_cluster import LocalCluster  # noqa: E402
-from messages import Connection  # noqa: E402
-from wire import Wire  # noqa: E402
+from tests.support.kafka import suite  # First, so that TARGET=kafka needs no OTTLA.
+from tests.integration.messages import Connection
+from tests.integration.wire import Wire
+from tests.suites.clients import history
+from tests.support import harness
+from tests.support.harness import LocalCluster
 
 TOPIC = "numbers"
 PARTITIONS = 6

@@ -2,7 +2,7 @@
 """The checks of the client scenario find what they are meant to find."""
 import unittest
 
-from history import History, Record, check_counts, check_none_lost, check_numbers
+from tests.suites.clients.history import History, Record, check_counts, check_none_lost, check_numbers
 
 
 def records(*values):

@@ -2,7 +2,7 @@
 """The cluster that consoles and exporters are shown: a classic, a transactional, a KIP-848 and an empty group."""
 import pathlib
 
-import toolchains
+from tests.suites.clients import toolchains
 
 CLASSIC = ["read-eager", "copy-eager"]
 ACTIVE = [*CLASSIC, "read-consumer"]

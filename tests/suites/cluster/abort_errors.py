@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../../support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """abort_errors.py ottla|kafka: counts the errors of librdkafka producers that abort with undelivered records while
 three nodes restart one after another (docs/CLIENTS.md). It is a comparison, not a test. It needs root and $OTTLA.
@@ -6,23 +6,18 @@ three nodes restart one after another (docs/CLIENTS.md). It is a comparison, not
 
 import collections
 import contextlib
-import pathlib
 import random
 import sys
 import threading
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / name) for name in ("integration", "support/kafka")]
-sys.dont_write_bytecode = True
-
-import nodes  # noqa: E402
-from librdkafka import kafka  # noqa: E402
+from tests.suites.cluster import nodes
+from tests.suites.cluster.librdkafka import kafka
 
 nodes.enter_own_network()
 
-from mixed_test import KafkaNode, OttlaNode  # noqa: E402
-from wire import Wire  # noqa: E402
+from tests.integration.wire import Wire  # noqa: E402
+from tests.suites.cluster.mixed_test import KafkaNode, OttlaNode  # noqa: E402
 
 PRODUCERS = 8
 PARTITIONS = 6

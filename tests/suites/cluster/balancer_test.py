@@ -7,11 +7,10 @@ import threading
 import time
 import unittest
 
-from decommission_test import configure, metric
-from dynamic_quorum_test import AUTO_JOIN, FoundedAlone, voters
-from harness import cli, free_port, run
-from librdkafka import kafka
-from local_cluster import LocalCluster, Node, ask, wait_until
+from tests.integration.decommission_test import configure, metric
+from tests.integration.dynamic_quorum_test import AUTO_JOIN, FoundedAlone, voters
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import LocalCluster, Node, ask, cli, free_port, run, wait_until
 
 PARTITIONS, TIMEOUT_SECONDS = 24, 180
 KIB_LINE = b"x" * 1023 + b"\n"

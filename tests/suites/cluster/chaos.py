@@ -14,12 +14,12 @@ import tempfile
 import threading
 import time
 
-import faults
-import load
-from harness import run
-from history import Anomaly, History
-from librdkafka import kafka
-from nodes import COUNT, KAFKA, Cluster, wait_for
+from tests.integration import load
+from tests.suites.cluster import faults
+from tests.suites.cluster.history import Anomaly, History
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import COUNT, KAFKA, Cluster, wait_for
+from tests.support.harness import run
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLASSES = HERE.parents[2] / "build/cluster-workload"

@@ -5,12 +5,11 @@ import random
 import sys
 import unittest
 
-import chaos
-import faults
-import load
-from harness import run
-from nodes import COUNT, Cluster, wait_for
-from wire import batch
+from tests.integration import load
+from tests.integration.wire import batch
+from tests.suites.cluster import chaos, faults
+from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.support.harness import run
 
 CONNECT = """import socket, sys, time
 began = time.monotonic()

@@ -7,9 +7,9 @@ import tempfile
 import time
 import unittest
 
-import load
-from nodes import Cluster
-from writer import Writer
+from tests.integration import load
+from tests.suites.cluster.nodes import Cluster
+from tests.suites.cluster.writer import Writer
 
 PARTITIONS = 3
 SETTLE_SECONDS = 2

@@ -10,9 +10,8 @@ import tempfile
 import types
 import unittest
 
-from harness import STOP_LIMIT_SECONDS, cli
-from local_cluster import ask, is_ready
-from nodes import ROOT, ip, wait_for
+from tests.suites.cluster.nodes import ROOT, ip, wait_for
+from tests.support.harness import STOP_LIMIT_SECONDS, ask, cli, is_ready
 
 NODES = [types.SimpleNamespace(host="127.0.0.1", address=f"localhost:{9092 + index}", admin=9644 + index)
          for index in range(3)]

@@ -9,9 +9,9 @@ import tempfile
 import threading
 import time
 
-from librdkafka import kafka
-from nodes import Cluster, Node, wait_for
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import Cluster, Node, wait_for
 
 MAX_TOPIC_PARTITIONS = 5000  # One request creates fewer than 10,000.
 WRITTEN = 6  # partitions; the others are idle, and need new leaders all the same

@@ -5,10 +5,10 @@ import os
 import time
 import unittest
 
-import failover
-from nodes import Cluster
-from wire import Wire
-from writer import Writer
+from tests.integration.wire import Wire
+from tests.suites.cluster import failover
+from tests.suites.cluster.nodes import Cluster
+from tests.suites.cluster.writer import Writer
 
 PARTITIONS = 1_000
 WRITERS = 3

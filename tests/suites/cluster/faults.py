@@ -15,9 +15,9 @@ import struct
 import threading
 import time
 
-from fake_clock import FakeClock
-from harness import run
-from nodes import Node, ip
+from tests.integration.fake_clock import FakeClock
+from tests.suites.cluster.nodes import Node, ip
+from tests.support.harness import run
 
 DISK_MIB = 256
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000

@@ -4,11 +4,11 @@ import contextlib
 import time
 import unittest
 
-import faults
-import load
-from local_cluster import is_ready
-from nodes import COUNT, Cluster, wait_for
-from writer import Writer
+from tests.integration import load
+from tests.suites.cluster import faults
+from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.writer import Writer
+from tests.support.harness import is_ready
 
 TOPIC = "full"
 ADMIN_PORT = 9644

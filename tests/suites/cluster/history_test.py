@@ -2,7 +2,7 @@
 """The checker of the chaos runs names each anomaly that is planted in a correct history, and nothing else."""
 import unittest
 
-from history import History
+from tests.suites.cluster.history import History
 
 EVENTS = """send p:1 0 0; ack p:1 0; send p:2 0 0; ack p:2 1; send p:3 0 0; send p:4 0 0; done p
     send t:1 0 1; send t:2 1 1; commit t 1; committed t 1; send t:3 1 2; ack t:3 2; aborted t 2

@@ -5,12 +5,11 @@ import contextlib
 import pathlib
 import unittest
 
-import nodes
-from failover import WRITTEN, PacedProducer
-from harness import run
-from librdkafka import kafka
-from local_cluster import is_ready
-from nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster import nodes
+from tests.suites.cluster.failover import WRITTEN, PacedProducer
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.support.harness import is_ready, run
 
 TOPIC = "hung"
 # ottla.disk.timeout.ms and a little; far less than request.timeout.ms and replica.lag.time.max.ms.

@@ -7,8 +7,7 @@ import pathlib
 import re
 import unittest
 
-from harness import Broker, cli, free_port, run
-from local_cluster import Node, ask, wait_until
+from tests.support.harness import Broker, Node, ask, cli, free_port, run, wait_until
 
 KAFKA = pathlib.Path(__file__).resolve().parents[2] / "support/kafka/kafka.sh"
 

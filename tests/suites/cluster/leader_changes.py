@@ -7,7 +7,7 @@ may fail one, and neither may a shutdown of Ottla, which first waits for the rec
 
 import contextlib
 
-from wire import Wire
+from tests.integration.wire import Wire
 
 NOT_LEADER = {"NOT_LEADER_OR_FOLLOWER", "NOT_LEADER_FOR_PARTITION"}
 # Kafka forgets a share partition when it becomes a follower.

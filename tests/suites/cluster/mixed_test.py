@@ -11,15 +11,13 @@ import signal
 import time
 import unittest
 
-import chaos
-import hung_disk_test
-import load
-import network_test
-import suite
-from harness import OTTLA, STOP_LIMIT_SECONDS, run
-from nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_for
-from wire import Wire
-from writer import Writer
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.suites.cluster import chaos, hung_disk_test, network_test
+from tests.suites.cluster.nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_for
+from tests.suites.cluster.writer import Writer
+from tests.support.harness import OTTLA, STOP_LIMIT_SECONDS, run
+from tests.support.kafka import suite
 
 ELECTION_LIMIT_SECONDS = 30
 SNAPSHOT_AFTER_BYTES = 3000

@@ -7,13 +7,12 @@ import tempfile
 import time
 import unittest
 
-import faults
-import nodes
-from harness import run
-from name_server import NameServer
-from nodes import CLIENT_PORT, CONTROLLER_PORT, COUNT, Cluster, address, ip, wait_for
-from wire import batch
-from writer import Writer
+from tests.integration.wire import batch
+from tests.suites.cluster import faults, nodes
+from tests.suites.cluster.name_server import NameServer
+from tests.suites.cluster.nodes import CLIENT_PORT, CONTROLLER_PORT, COUNT, Cluster, address, ip, wait_for
+from tests.suites.cluster.writer import Writer
+from tests.support.harness import run
 
 PEER_PORT = 9094
 NAME_SERVERS = (address(101), address(102))

@@ -12,8 +12,8 @@ import subprocess
 import sys
 import time
 
-from harness import OTTLA, Broker, run
-from wire import Wire
+from tests.integration.wire import Wire
+from tests.support.harness import OTTLA, Broker, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 KAFKA = str(ROOT / "tests/support/kafka/kafka.sh")

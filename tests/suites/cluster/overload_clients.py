@@ -10,8 +10,8 @@ import struct
 import time
 import warnings
 
-from librdkafka import kafka
-from wire import Wire, batch, text
+from tests.integration.wire import Wire, batch, text
+from tests.suites.cluster.librdkafka import kafka
 
 PROCESSES = multiprocessing.get_context("fork")
 MIB = 1 << 20

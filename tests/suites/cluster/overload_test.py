@@ -8,10 +8,10 @@ import time
 import unittest
 import urllib.request
 
-from librdkafka import kafka
-from nodes import COUNT, Cluster, Node, wait_for
-from overload_clients import MIB, Bystander, LibrdkafkaProducers, RawProducers, SlowConsumers
-from wire import batch
+from tests.integration.wire import batch
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import COUNT, Cluster, Node, wait_for
+from tests.suites.cluster.overload_clients import MIB, Bystander, LibrdkafkaProducers, RawProducers, SlowConsumers
 
 TOPIC = "overload"
 ADMIN_PORT = 9644

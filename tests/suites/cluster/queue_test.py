@@ -5,11 +5,11 @@ import itertools
 import time
 import unittest
 
-from harness import OTTLA, run
-from librdkafka import kafka
-from nodes import COUNT, Cluster, wait_for
-from share_test import CLIENTS, SmallNode
-from share_workload import LETTERS, TIMEOUT_SECONDS, Group, read_topic
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.share_test import CLIENTS, SmallNode
+from tests.suites.cluster.share_workload import LETTERS, TIMEOUT_SECONDS, Group, read_topic
+from tests.support.harness import OTTLA, run
 
 BACKOFF, DELAY = 2, 6
 # By the last digit of a number. Workers release those with a 7 once, so the next of their key expires.

@@ -3,12 +3,12 @@
 
 import unittest
 
-import chaos
-from leader_changes import LeaderChanges
-from mixed_test import under_node_1
-from nodes import COUNT, Cluster, Node
-from share_workload import ShareWorkload
-from wire import Wire
+from tests.integration.wire import Wire
+from tests.suites.cluster import chaos
+from tests.suites.cluster.leader_changes import LeaderChanges
+from tests.suites.cluster.mixed_test import under_node_1
+from tests.suites.cluster.nodes import COUNT, Cluster, Node
+from tests.suites.cluster.share_workload import ShareWorkload
 
 CLIENTS = ("java", "librdkafka", "franz-go")
 

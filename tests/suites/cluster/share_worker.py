@@ -6,7 +6,7 @@ import sys
 import threading
 import time
 
-from librdkafka import kafka
+from tests.suites.cluster.librdkafka import kafka
 
 BOOTSTRAP, TOPIC, GROUP = sys.argv[1:]
 

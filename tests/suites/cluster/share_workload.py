@@ -17,11 +17,11 @@ import tempfile
 import threading
 import time
 
-import chaos
-from harness import run
-from librdkafka import kafka
-from messages import Connection, error_codes
-from nodes import ROOT, wait_for
+from tests.integration.messages import Connection, error_codes
+from tests.suites.cluster import chaos
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import ROOT, wait_for
+from tests.support.harness import run
 
 PARTITIONS, LETTERS, DELIVERY_LIMIT = 6, "dlq.numbers", 5
 # A consumer may have fetched a record ahead from a leader that then died.

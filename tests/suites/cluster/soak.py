@@ -6,8 +6,8 @@ import re
 import subprocess
 import time
 
-from nodes import COUNT, Cluster
-from writer import Writer
+from tests.suites.cluster.nodes import COUNT, Cluster
+from tests.suites.cluster.writer import Writer
 
 FAILOVER = re.compile(r"this node leads the metadata quorum|broker \d+ was fenced")
 

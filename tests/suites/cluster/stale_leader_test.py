@@ -8,9 +8,9 @@ import struct
 import threading
 import unittest
 
-from mixed_test import KafkaNode, under_node_1
-from nodes import CONTROLLER_PORT, Cluster, Node, address, wait_for
-from wire import batch, text
+from tests.integration.wire import batch, text
+from tests.suites.cluster.mixed_test import KafkaNode, under_node_1
+from tests.suites.cluster.nodes import CONTROLLER_PORT, Cluster, Node, address, wait_for
 
 ALTER_PARTITION = 56
 PROXY_PORT = 19093

@@ -11,12 +11,12 @@ import subprocess
 import tempfile
 import unittest
 
-import chaos
-import load
-from leader_changes import LeaderChanges
-from mixed_test import ReplacedNode
-from nodes import COUNT, Cluster, wait_for
-from share_workload import ShareWorkload, call, dead_letter_reads, read_topic, records_named
+from tests.integration import load
+from tests.suites.cluster import chaos
+from tests.suites.cluster.leader_changes import LeaderChanges
+from tests.suites.cluster.mixed_test import ReplacedNode
+from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.share_workload import ShareWorkload, call, dead_letter_reads, read_topic, records_named
 
 # The source, the group and sink, and the number of keys of tests/suites/clients/java-apps' Counter.
 SOURCE, COUNTS, KEYS = "numbers", "count-streams", 7

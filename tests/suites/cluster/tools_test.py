@@ -5,9 +5,9 @@ import pathlib
 import re
 import unittest
 
-import suite
-from nodes import COUNT, Cluster, Node, wait_for
-from writer import Writer
+from tests.suites.cluster.nodes import COUNT, Cluster, Node, wait_for
+from tests.suites.cluster.writer import Writer
+from tests.support.kafka import suite
 
 
 class SnapshottingNode(Node):

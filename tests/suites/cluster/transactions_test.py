@@ -6,9 +6,9 @@ import threading
 import time
 import unittest
 
-import load
-from librdkafka import kafka
-from nodes import Cluster
+from tests.integration import load
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.cluster.nodes import Cluster
 
 PARTITIONS = 6
 PRODUCERS = 4

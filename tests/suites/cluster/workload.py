@@ -13,7 +13,7 @@ import sys
 import threading
 import time
 
-from librdkafka import kafka
+from tests.suites.cluster.librdkafka import kafka
 
 BOOTSTRAP, TOPIC, PARTITIONS, PACE, SEED = *sys.argv[1:3], int(sys.argv[3]), 1 / int(sys.argv[4]), sys.argv[5]
 DEFAULT = sys.argv[6] == "default"

@@ -4,9 +4,9 @@ import contextlib
 import threading
 import time
 
-import load
-from nodes import wait_for
-from wire import batch
+from tests.integration import load
+from tests.integration.wire import batch
+from tests.suites.cluster.nodes import wait_for
 
 LEADER_NOT_AVAILABLE = 5
 PATIENCE_SECONDS = 1.0

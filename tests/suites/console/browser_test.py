@@ -12,23 +12,22 @@ import threading
 import time
 import unittest
 
-import tiered
 from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
 from certificate_pages import Certificates  # noqa: F401
 from change_pages import Flow, Previews, Rights  # noqa: F401
-from console_client import AUTHORIZER, Node, SecuredCluster
-from coordinator_failure_test import write_malformed
-from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
-from harness import OTTLA, cli, free_port
-from load_views_test import SMALL, create_queue, make_dead_letters
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from messages import Connection
+from tests.integration import tiered
+from tests.integration.console_client import AUTHORIZER, Node, SecuredCluster
+from tests.integration.coordinator_failure_test import write_malformed
+from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
+from tests.integration.load_views_test import SMALL, create_queue, make_dead_letters
+from tests.integration.messages import Connection
+from tests.support.harness import OTTLA, LocalCluster, ask, cli, free_port, is_ready, wait_until
 from playwright.sync_api import expect
 from redrive_pages import LongRedrives, Redrives  # noqa: F401
 from restart_pages import Restarts  # noqa: F401
 from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
+from tests.integration.wire import record, seal
 from view_pages import ChartsAfterAStart, DeadSource, NothingLeftOut, OldData, Reach, RevokedRights  # noqa: F401
-from wire import record, seal
 
 
 class Mirrors(BrowserTest):

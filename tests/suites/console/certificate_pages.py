@@ -6,9 +6,8 @@ import tempfile
 
 import browser
 from browser import TIMEOUT_MS, BrowserTest, setUpModule  # noqa: F401
-from console_client import Console, Node
-from harness import cli, free_port, run
-from local_cluster import ask
+from tests.integration.console_client import Console, Node
+from tests.support.harness import ask, cli, free_port, run
 from playwright.sync_api import expect
 
 

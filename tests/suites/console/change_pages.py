@@ -7,14 +7,13 @@ import re
 import urllib.request
 
 from browser import setUpModule  # noqa: F401
-from console_client import AUTHORIZER, Console, SecuredCluster
-from harness import cli, free_port
-from local_cluster import ask, wait_until
-from messages import Connection
+from tests.integration.console_client import AUTHORIZER, Console, SecuredCluster
+from tests.integration.messages import Connection
+from tests.support.harness import ask, cli, free_port, wait_until
 from playwright.sync_api import expect
 from shop import now
+from tests.integration.wire import batch, record, seal
 from three_nodes import ThreeNodes
-from wire import batch, record, seal
 
 NOTHING, PARTLY, UNKNOWN = "Nothing was changed", "Partly done", "This may have been done"
 TOPIC_NAME, ITS_NAME = "Type the topic's name to confirm", "Type its name to confirm"

@@ -6,11 +6,10 @@ import re
 
 from browser import setUpModule  # noqa: F401
 from change_pages import NOTHING, PARTLY, UNKNOWN, Changes
-from console_client import Console
-from dead_letters import DeadLetters
-from harness import cli
-from local_cluster import wait_until
-from mirrors import SlowLink
+from tests.integration.console_client import Console
+from tests.integration.dead_letters import DeadLetters
+from tests.integration.mirrors import SlowLink
+from tests.support.harness import cli, wait_until
 
 
 class Redrives(Changes):

@@ -4,8 +4,7 @@ import subprocess
 import threading
 
 from browser import SCREENSHOTS, BrowserTest, setUpModule  # noqa: F401
-from harness import cli
-from local_cluster import LocalCluster, is_ready, wait_until
+from tests.support.harness import LocalCluster, cli, is_ready, wait_until
 from playwright.sync_api import expect
 
 

@@ -8,10 +8,9 @@ import subprocess
 import threading
 import time
 
-from harness import cli
-from local_cluster import wait_until
-from messages import Connection
-from wire import record, seal
+from tests.integration.messages import Connection
+from tests.integration.wire import record, seal
+from tests.support.harness import cli, wait_until
 
 MARKUP = '<img src=x onerror="window.injected=1"><b>&amp;</b>'
 ODD_NAME = f"a/b#c?%{MARKUP}"

@@ -4,7 +4,7 @@ import contextlib
 import re
 
 from browser import BrowserTest
-from local_cluster import LocalCluster, is_ready, wait_until
+from tests.support.harness import LocalCluster, is_ready, wait_until
 
 
 class Fault:

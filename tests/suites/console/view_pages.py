@@ -5,14 +5,13 @@ import json
 import re
 
 from browser import SCREENSHOTS, setUpModule  # noqa: F401
-from console_client import Node, SecuredCluster
-from harness import cli, free_port
-from local_cluster import is_ready, wait_until
-from messages import Connection
+from tests.integration.console_client import Node, SecuredCluster
+from tests.integration.messages import Connection
+from tests.support.harness import cli, free_port, is_ready, wait_until
 from playwright.sync_api import expect
 from shop import now
+from tests.integration.wire import batch, record, seal
 from three_nodes import ThreeNodes
-from wire import batch, record, seal
 
 FAULTS = ("fail", "refuse", "hang", "lose")
 DAY_MS = 86_400_000

@@ -7,8 +7,8 @@ import time
 import unittest
 
 import disks
-import load
-from harness import Broker
+from tests.integration import load
+from tests.support.harness import Broker
 
 PARTITIONS = 4
 KEYS = 24_000  # More than half of what the buffer holds.

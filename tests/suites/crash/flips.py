@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One flipped bit in one file of a stopped broker's directory, and what the broker makes of it.
 
-As a program it flips many and writes a line for each: flips.py [--each N] [--kind KIND]... (see --help).
+As a program it flips many and writes a line for each: tests/support/python flips.py [--each N] [--kind KIND]...
 """
 import argparse
 import collections
@@ -10,15 +10,12 @@ import pathlib
 import random
 import re
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "integration"))
-sys.dont_write_bytecode = True
-import load  # noqa: E402  (needs the path above)
-from harness import Broker  # noqa: E402
-from wire import Wire  # noqa: E402
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.support.harness import Broker
 
 START_LIMIT_SECONDS = STOP_LIMIT_SECONDS = 20
 SETTINGS = ("ottla.shards=1", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.01")

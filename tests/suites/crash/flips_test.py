@@ -6,7 +6,7 @@ import tempfile
 import unittest
 
 import flips
-import load
+from tests.integration import load
 
 FLIPS = 2
 # Where most of the bytes are, and where a flip is hardest to notice.

@@ -7,8 +7,8 @@ import time
 import unittest
 
 import disks
-import load
-from harness import Broker, cli
+from tests.integration import load
+from tests.support.harness import Broker, cli
 
 SIZE, RESERVE = 128 * disks.MEBIBYTE, 12 * disks.MEBIBYTE
 SETTINGS = (f"ottla.disk.reserve.bytes={RESERVE}", "ottla.shards=2")

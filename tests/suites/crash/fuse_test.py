@@ -7,9 +7,9 @@ import subprocess
 import tempfile
 import unittest
 
-import load
-from harness import Broker
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.support.harness import Broker
 
 HERE = pathlib.Path(__file__).resolve().parent
 # More than a checkpoint would sync one by one on a file system with syncfs.

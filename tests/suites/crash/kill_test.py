@@ -9,8 +9,8 @@ import subprocess
 import time
 import unittest
 
-import load
-from harness import OTTLA, Broker, run
+from tests.integration import load
+from tests.support.harness import OTTLA, Broker, run
 
 ROUNDS = 20
 LONGEST_LOAD_SECONDS = 0.5

@@ -10,8 +10,8 @@ import time
 import unittest
 
 import disks
-import load
-from harness import Broker, cli
+from tests.integration import load
+from tests.support.harness import Broker, cli
 
 ROUNDS = 8
 DISK_BYTES = 2048 * disks.MEBIBYTE

@@ -13,10 +13,9 @@ import unittest
 from concurrent import futures
 
 import disks
-import load
-from harness import OTTLA, Broker, cli, run
-from local_cluster import wait_until
-from wire import Wire, text
+from tests.integration import load
+from tests.integration.wire import Wire, text
+from tests.support.harness import OTTLA, Broker, cli, run, wait_until
 
 REFUSE = pathlib.Path(__file__).resolve().parents[2] / "integration/refuse.py"
 NOBODY = 65534

@@ -6,8 +6,8 @@ import threading
 import time
 import unittest
 
-import load
-from harness import Broker
+from tests.integration import load
+from tests.support.harness import Broker
 
 ROUNDS = 10
 LONGEST_SECONDS = 0.6

@@ -6,19 +6,16 @@ import os
 import pathlib
 import random
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
 import disks
-import load
-from harness import Broker
+from bench.volume import volume
+from tests.integration import load
+from tests.support.harness import Broker
 
 MODEL = pathlib.Path(__file__).resolve().parents[3] / "bench/volume"
-sys.path.append(str(MODEL))
-import volume  # noqa: E402
-
 ROUNDS = 3
 LIMITS = volume.GP3.slowed(8)
 PATIENCE_SECONDS = 60

@@ -2,10 +2,12 @@
 """Scenarios over all APIs at once: damaged frames, and callers who lack permission. Also ACLs, SASL and tokens."""
 import group_types
 from administration import DRY, QUORUM, WAIT, credential, quota, resource, setting
-from fixtures import BROKER, CLIENT_METRICS, GROUP, LOGGER, TOPIC, ClassicMember, ConsumerMember, Producer, Topic
-from fixtures import all_offsets, batch, new_topic
-from messages import APIS, Codec
-from session import UNKNOWN_ID
+from tests.integration.messages import APIS, Codec
+from tests.support.kafka.fixtures import (
+    BROKER, CLIENT_METRICS, GROUP, LOGGER, TOPIC, ClassicMember, ConsumerMember, Producer, Topic, all_offsets, batch,
+    new_topic,
+)
+from tests.support.kafka.session import UNKNOWN_ID
 
 ACL_TOPIC, ACL_GROUP, ACL_CLUSTER, ACL_TRANSACTION = 2, 3, 4, 5
 ALL, READ, DESCRIBE = 2, 3, 8

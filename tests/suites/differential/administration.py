@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios about topics, configuration, quotas and the cluster."""
-from fixtures import BROKER, CLIENT_METRICS, GROUP, LOGGER, TOPIC, Topic, new_topic
-from session import UNKNOWN_ID
+from tests.support.kafka.fixtures import BROKER, CLIENT_METRICS, GROUP, LOGGER, TOPIC, Topic, new_topic
+from tests.support.kafka.session import UNKNOWN_ID
 
 WAIT = {"timeout_ms": 30_000}
 DRY = {"validate_only": True}

@@ -8,9 +8,9 @@ import socket
 import struct
 import time
 
-from fixtures import ClassicMember, Producer, Topic, batch
-from messages import APIS, Codec
-from session import CLOSED
+from tests.integration.messages import APIS, Codec
+from tests.support.kafka.fixtures import ClassicMember, Producer, Topic, batch
+from tests.support.kafka.session import CLOSED
 
 ROUNDS = 20
 VERSIONS = ("ApiVersions", 3, {"client_software_name": "test", "client_software_version": "1"})

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios about the group coordinator's side of share groups and streams groups."""
 
-from fixtures import GROUP, ClassicMember, ConsumerMember, Topic, all_offsets, new_topic
-from group_members import ShareMember, StreamsMember, counting_topology
+from tests.integration.group_members import ShareMember, StreamsMember, counting_topology
+from tests.support.kafka.fixtures import GROUP, ClassicMember, ConsumerMember, Topic, all_offsets, new_topic
 
 
 def share_member(s, topic, group=None, name="first"):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios about groups of both protocols and their offsets."""
-from fixtures import ClassicMember, ConsumerMember, Topic, all_offsets
+from tests.support.kafka.fixtures import ClassicMember, ConsumerMember, Topic, all_offsets
 
 HEARTBEAT = "ConsumerGroupHeartbeat"
 

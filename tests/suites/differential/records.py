@@ -2,9 +2,8 @@
 """Scenarios about records: writing, reading, finding and deleting them."""
 import struct
 
-import record_codecs
-import wire
-from fixtures import TIMESTAMP, Producer, Topic, batch
+from tests.integration import record_codecs, wire
+from tests.support.kafka.fixtures import TIMESTAMP, Producer, Topic, batch
 
 
 def patched(data, offset, form, value):

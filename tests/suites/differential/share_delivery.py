@@ -3,9 +3,11 @@
 
 import re
 
-import wire
-from fixtures import GROUP, Producer, Topic
-from share_fixtures import ACCEPT, GAP, NO_RECORDS, REJECT, RELEASE, RENEW, ShareGroup, ShareSession, acks
+from tests.integration import wire
+from tests.support.kafka.fixtures import GROUP, Producer, Topic
+from tests.support.kafka.share_fixtures import (
+    ACCEPT, GAP, NO_RECORDS, REJECT, RELEASE, RENEW, ShareGroup, ShareSession, acks,
+)
 
 SHORT = {"max_wait_ms": 100}
 

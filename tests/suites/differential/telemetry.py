@@ -5,9 +5,9 @@ import gzip
 import pathlib
 import uuid
 
-import suite
-from harness import run
-from telemetry_test import GZIP, gauge, subscribe
+from tests.integration.telemetry_test import GZIP, gauge, subscribe
+from tests.support.harness import run
+from tests.support.kafka import suite
 
 METRICS = gauge(b"a", 1)
 

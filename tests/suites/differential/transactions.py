@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios about transactions of version 1 and version 2 (KIP-890)."""
-from fixtures import ClassicMember, ConsumerMember, Producer, Topic, all_offsets, batch
+from tests.support.kafka.fixtures import ClassicMember, ConsumerMember, Producer, Topic, all_offsets, batch
 
 # The versions of requests that clients of three generations send.
 CLIENTS = {"oldest": {"Produce": 3, "EndTxn": 0, "TxnOffsetCommit": 0, "AddPartitionsToTxn": 0, "AddOffsetsToTxn": 0},

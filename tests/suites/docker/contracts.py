@@ -7,18 +7,8 @@ import pathlib
 import tempfile
 import unittest
 
-from engine import (
-    IMAGE,
-    container,
-    inspect,
-    logs,
-    ottla,
-    published,
-    run,
-    variables,
-    wait_healthy,
-    wait_ready,
-    wait_until,
+from tests.suites.docker.engine import (
+    IMAGE, container, inspect, logs, ottla, published, run, variables, wait_healthy, wait_ready, wait_until,
     warnings_in,
 )
 

@@ -8,7 +8,9 @@ import tarfile
 import tempfile
 import unittest
 
-from engine import IMAGE, ROOT, build_image, container, inspect, run, variables, wait_ready, warnings_in
+from tests.suites.docker.engine import (
+    IMAGE, ROOT, build_image, container, inspect, run, variables, wait_ready, warnings_in,
+)
 
 CONFLUENT = variables(KAFKA_NODE_ID=1, KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://localhost:9092")
 BITNAMI = variables(KAFKA_CFG_NODE_ID=1, ALLOW_PLAINTEXT_LISTENER="yes")

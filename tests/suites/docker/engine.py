@@ -20,8 +20,8 @@ import unittest
 import uuid
 from unittest import mock
 
-import generations
-from mock_registry import MockRegistry
+from tests.suites.docker import generations
+from tests.suites.docker.mock_registry import MockRegistry
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]

@@ -12,7 +12,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-from engine import IMAGE, PREFIX, ROOT, Project, container, inspect, ottla, run, wait_healthy, wait_until, warnings_in
+from tests.suites.docker.engine import (
+    IMAGE, PREFIX, ROOT, Project, container, inspect, ottla, run, wait_healthy, wait_until, warnings_in,
+)
 
 NODES = ["ottla-1", "ottla-2", "ottla-3"]
 ALL_NODES = "ottla-1:19092,ottla-2:19092,ottla-3:19092"

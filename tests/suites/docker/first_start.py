@@ -11,7 +11,9 @@ import unittest
 from unittest import mock
 
 import yaml
-from engine import IMAGE, REGISTRY, ROOT, container, copy_checkout, inspect, ottla, run, wait_healthy, wait_until
+from tests.suites.docker.engine import (
+    IMAGE, REGISTRY, ROOT, container, copy_checkout, inspect, ottla, run, wait_healthy, wait_until,
+)
 
 BUILT = "ottla:latest"
 THREE = ["ottla-1", "ottla-2", "ottla-3"]

@@ -12,11 +12,9 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from debian_packages import Release  # noqa: E402
+from tests.support.debian_packages import Release
 
 COMPOSE, BUILDX = "5.5.1", "0.34.1"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")

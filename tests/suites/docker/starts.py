@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from engine import IMAGE, container, ottla, published, variables
+from tests.suites.docker.engine import IMAGE, container, ottla, published, variables
 
 STARTS = 200
 DIALECTS = [

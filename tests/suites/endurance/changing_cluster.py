@@ -9,9 +9,9 @@ import pathlib
 import shutil
 import tempfile
 
-from harness import OTTLA, START_LIMIT_SECONDS, Broker, cli, free_port
 from limited_cluster import wait_for
-from registry_client import Http
+from tests.integration.registry_client import Http
+from tests.support.harness import OTTLA, START_LIMIT_SECONDS, Broker, cli, free_port
 
 SETTINGS = {
     "cluster.id": "4L6g3nShT-eMCtK--X86sw",

@@ -6,7 +6,7 @@ import itertools
 
 from disturbances import retried
 from planned_procedures import wait_until_replicated
-from registry_client import avro
+from tests.integration.registry_client import avro
 
 JOBS = "jobs"
 TIERED = "--config remote.storage.enable=true --config segment.ms=2000 --config local.retention.ms=1000"

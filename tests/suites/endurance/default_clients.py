@@ -4,7 +4,7 @@ A client's `step` is called in a loop on a thread of its own."""
 
 import collections
 
-from librdkafka import kafka
+from tests.suites.cluster.librdkafka import kafka
 
 LEDGER, COMPACTED, EXPIRING, BACKLOG = "ledger", "compacted", "expiring", "backlog"
 # Like the backlog, but read from the remote store.

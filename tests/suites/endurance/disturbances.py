@@ -10,11 +10,11 @@ import threading
 import time
 
 from default_clients import ARCHIVE, BACKLOG, BACKLOG_PARTITIONS, COMPACTED, EXPIRING, LEDGER, VALIDATED
-from harness import cli
 from limited_cluster import wait_for
-from messages import APIS, Connection
-from registry_client import avro
-from wire import batch
+from tests.integration.messages import APIS, Connection
+from tests.integration.registry_client import avro
+from tests.integration.wire import batch
+from tests.support.harness import cli
 
 TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 STORM_CLIENTS = 900

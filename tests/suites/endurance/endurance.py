@@ -13,13 +13,13 @@ import time
 import traceback
 
 import default_clients as clients
-import load
 from changing_cluster import ChangingCluster
 from disturbances import ACTIONS, TOPIC, Disturbances
 from limited_cluster import PRODUCER_SECONDS, TOMBSTONE_SECONDS, LimitedCluster, metric, wait_for
 from node_watch import NodeWatch
 from procedures_mode import ProceduresRun
 from replica_check import COORDINATED, check_replicas
+from tests.integration import load
 
 QUICKLY_TIERED = {"remote.storage.enable": "true", "segment.ms": 5000, "local.retention.ms": 3000}
 QUICKLY_COMPACTED = {"cleanup.policy": "compact", "segment.ms": 2000, "min.cleanable.dirty.ratio": 0.01}

@@ -9,11 +9,10 @@ import tempfile
 import time
 import urllib.request
 
-from control_group import Group
-from harness import free_port, run
-from local_cluster import LocalCluster
-from messages import APIS, Connection
-from registry_client import with_listeners
+from tests.integration.control_group import Group
+from tests.integration.messages import APIS, Connection
+from tests.integration.registry_client import with_listeners
+from tests.support.harness import LocalCluster, free_port, run
 
 MEMORY_BYTES, DESCRIPTORS, THREADS = 1 << 30, 4096, 48
 TOMBSTONE_SECONDS = 8

@@ -5,8 +5,8 @@ import itertools
 import re
 import shutil
 
-from harness import run
 from limited_cluster import wait_for
+from tests.support.harness import run
 
 FIRST_NODES = 3
 

@@ -11,10 +11,10 @@ import time
 
 import default_clients as clients
 from cluster_contents import COMPACTED, TIERED, Contents
-from harness import OTTLA, run
 from limited_cluster import wait_for
 from planned_procedures import FIRST_NODES, Procedures, plan
 from replica_check import check_acknowledged, read_all, table_of
+from tests.support.harness import OTTLA, run
 
 PLAIN, LEADER_ACKS = "plain", "leader-acks"
 

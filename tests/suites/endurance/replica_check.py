@@ -6,8 +6,8 @@ import contextlib
 import time
 
 from default_clients import BACKLOG, COMPACTED, EXPIRING, TIMEOUT_SECONDS, settings
-from librdkafka import kafka
 from limited_cluster import wait_for
+from tests.suites.cluster.librdkafka import kafka
 
 COORDINATED = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
 INTERNAL = [*COORDINATED, "_schemas", "__remote_log_metadata"]

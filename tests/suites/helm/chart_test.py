@@ -6,8 +6,8 @@ import pathlib
 import re
 import unittest
 
-from harness import OTTLA, run
 from release import CHART, SECURE, helm
+from tests.support.harness import OTTLA, run
 
 
 class Rendering(unittest.TestCase):

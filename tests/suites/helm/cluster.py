@@ -18,8 +18,7 @@ import time
 import urllib.error
 import urllib.request
 
-from harness import run
-from local_cluster import wait_until
+from tests.support.harness import run, wait_until
 
 SERVER = "https://10.200.0.1:6443"
 NODES = 4

@@ -11,8 +11,8 @@ import shutil
 import tarfile
 import tempfile
 
-from debian_packages import debian_mirror
-from harness import run
+from tests.support.debian_packages import debian_mirror
+from tests.support.harness import run
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 DOCKERFILE = (ROOT / "docker/Dockerfile").read_text().replace("\\\n", " ")

@@ -7,9 +7,9 @@ import re
 import shutil
 
 from cluster import TIMEOUT_SECONDS
-from harness import run
 from images import ROOT
 from release import CHART, OLD_VERSION, PODS, REPOSITORY, SECURE, STALL_SECONDS, VERSION, Release
+from tests.support.harness import run
 
 MANUAL = (ROOT / "docs/KUBERNETES.md").read_text()
 

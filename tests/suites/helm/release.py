@@ -12,10 +12,10 @@ import unittest
 import urllib.error
 
 import images
-import old_release
 import traffic
 from cluster import TIMEOUT_SECONDS, UNCACHED_NAMESPACES, Cluster, is_ready, wait_slowly
-from harness import OTTLA, run
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, run
 
 CHART = str(images.ROOT / "packaging/helm/ottla")
 REPOSITORY = "registry.test/ottla"

@@ -5,8 +5,8 @@ import json
 import socket
 import ssl
 
-from harness import run
 from release import PODS, SECURE, Release
+from tests.support.harness import run
 
 
 class Security(Release):

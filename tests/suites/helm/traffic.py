@@ -7,9 +7,9 @@ import shutil
 import sys
 import tempfile
 
-import librdkafka
 from cluster import wait_slowly
-from harness import run
+from tests.suites.cluster import librdkafka
+from tests.support.harness import run
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = ("java", "librdkafka")

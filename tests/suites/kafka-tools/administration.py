@@ -7,10 +7,10 @@ import re
 
 import classic
 import live
-import suite
-from fixtures import TIMESTAMP, ClassicMember, ConsumerMember, Producer, Topic
 from groups import ALL_GROUPS, GROUPS
-from session import Session
+from tests.support.kafka import suite
+from tests.support.kafka.fixtures import TIMESTAMP, ClassicMember, ConsumerMember, Producer, Topic
+from tests.support.kafka.session import Session
 from transactions import COMMAND as TRANSACTIONS
 
 FEATURES = "org.apache.kafka.tools.FeatureCommand"

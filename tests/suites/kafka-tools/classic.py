@@ -2,7 +2,7 @@
 """Kafka's classic command line tools against a running broker, and the data they leave for the checks of files."""
 import re
 
-from suite import equal, tool
+from tests.support.kafka.suite import equal, tool
 
 TOPICS = "org.apache.kafka.tools.TopicCommand"
 PRODUCE = "org.apache.kafka.tools.ConsoleProducer"

@@ -6,10 +6,10 @@ import time
 
 import classic
 import dump
-import load
-import suite
-from suite import equal
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 TOPIC = "table"
 KEYS = 100

@@ -4,7 +4,7 @@ import os
 import pathlib
 import re
 
-from suite import equal, tool
+from tests.support.kafka.suite import equal, tool
 
 DUMP = "org.apache.kafka.tools.DumpLogSegments"
 BATCH = re.compile(r"baseOffset: (\d+) lastOffset: (\d+) count: (\d+) .*? producerId: (-?\d+) .*?"

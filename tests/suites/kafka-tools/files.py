@@ -5,7 +5,7 @@ import re
 
 import classic
 import dump
-from suite import equal
+from tests.support.kafka.suite import equal
 
 
 def run(checks, data):

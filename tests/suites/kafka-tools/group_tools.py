@@ -3,12 +3,11 @@
 
 import contextlib
 
-import suite
-
-import harness  # isort: skip (suite adds its folder to the path)
-from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology  # isort: skip
-from messages import Connection  # isort: skip
-from tool_session import ottla_tool  # isort: skip
+from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
+from tests.integration.messages import Connection
+from tests.integration.tool_session import ottla_tool
+from tests.support import harness
+from tests.support.kafka import suite
 
 CLASSES = {
     "share-groups": "consumer.group.ShareGroupCommand",

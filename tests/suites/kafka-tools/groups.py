@@ -2,7 +2,7 @@
 """Kafka's tools for groups, and groups in a directory that changes hands: what a consumer has read under one program
 it does not read again under the other."""
 import classic
-import suite
+from tests.support.kafka import suite
 
 GROUPS = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
 ALL_GROUPS = "org.apache.kafka.tools.GroupsCommand"

@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 
 import classic
-import suite
+from tests.support.kafka import suite
 
 ACLS = "org.apache.kafka.tools.AclCommand"
 FEATURES = "org.apache.kafka.tools.FeatureCommand"

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A directory changes hands while groups of both protocols have members and transactions of both versions are open.
 The members go on without a rebalance, and each transaction is ended under the program that did not begin it."""
-import suite
-from fixtures import ClassicMember, ConsumerMember, Producer, Topic
-from session import Session
-from suite import equal
+from tests.support.kafka import suite
+from tests.support.kafka.fixtures import ClassicMember, ConsumerMember, Producer, Topic
+from tests.support.kafka.session import Session
+from tests.support.kafka.suite import equal
 
 SETTINGS = ("offsets.topic.replication.factor=1", "offsets.topic.num.partitions=3", "group.initial.rebalance.delay.ms=0",
             "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",

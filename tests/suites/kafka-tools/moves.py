@@ -16,8 +16,8 @@ import tempfile
 import time
 
 import classic
-import suite
-from suite import equal
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 LOG_DIRS = "org.apache.kafka.tools.LogDirsCommand"
 MOVE = str(pathlib.Path(__file__).resolve().parent / "MoveLog.java")

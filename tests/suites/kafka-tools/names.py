@@ -7,10 +7,9 @@ import json
 import os
 import pathlib
 
-import suite
-
-import harness  # isort: skip (suite adds its folder to the path)
-import tool_session  # isort: skip
+from tests.integration import tool_session
+from tests.support import harness
+from tests.support.kafka import suite
 
 CLASSES = {
     "client-metrics": "ClientMetricsCommand",

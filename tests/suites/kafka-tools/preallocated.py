@@ -4,10 +4,10 @@ import pathlib
 import tempfile
 
 import dump
-import load
-import suite
-from suite import equal
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 TOPIC = "reserved"
 SEGMENT_BYTES = 1 << 20

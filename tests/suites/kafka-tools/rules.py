@@ -5,9 +5,9 @@ import struct
 import time
 import zlib
 
-import suite
-from suite import equal
-from wire import Wire, crc32c, record, seal, varint
+from tests.integration.wire import Wire, crc32c, record, seal, varint
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 HOUR, DAY = 3_600_000, 86_400_000
 LIMIT = 2000

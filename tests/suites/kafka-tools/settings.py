@@ -6,9 +6,9 @@ import tempfile
 import time
 
 import classic
-import suite
-from suite import equal
-from wire import Wire, batch
+from tests.integration.wire import Wire, batch
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 RECORDS = 5000
 TEN_DAYS = 10 * 24 * 3_600_000

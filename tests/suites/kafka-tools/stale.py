@@ -6,10 +6,10 @@ import shutil
 import subprocess
 import tempfile
 
-import load
-import suite
-from suite import equal
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 TOPIC = "stale"
 BATCHES = 200

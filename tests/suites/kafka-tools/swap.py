@@ -16,11 +16,11 @@ import time
 import classic
 import dump
 import levels
-import load
-import suite
 import transactions
-from suite import equal
-from wire import Wire, record, seal
+from tests.integration import load
+from tests.integration.wire import Wire, record, seal
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 SETTINGS = ("transaction.state.log.num.partitions=1", "log.cleaner.backoff.ms=300",
             "log.cleaner.min.cleanable.ratio=0.01")

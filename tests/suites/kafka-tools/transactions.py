@@ -5,9 +5,9 @@ import struct
 import time
 
 import classic
-import suite
-from suite import equal
-from wire import Wire, record, seal, text
+from tests.integration.wire import Wire, record, seal, text
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 COMMAND = "org.apache.kafka.tools.TransactionsCommand"
 SETTINGS = ("transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",

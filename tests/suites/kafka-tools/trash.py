@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Apache Kafka opens a directory whose metadata and folders have a trash, and gives it back."""
 
-import suite
-from harness import cli
-from tiered import consume, create, produce
+from tests.integration.tiered import consume, create, produce
+from tests.support.harness import cli
+from tests.support.kafka import suite
 
 
 def run(checks):

@@ -3,9 +3,9 @@
 
 import socket
 
-import harness
-from cached_disk import CachedDisk
-from guest_files import download, pack_root
+from tests.suites.kernels.cached_disk import CachedDisk
+from tests.suites.kernels.guest_files import download, pack_root
+from tests.support import harness
 
 # QEMU's command, and the guest's names of two serial ports: its console, and the one that takes commands.
 MACHINES = {
@@ -20,7 +20,7 @@ MKFS = {
 }
 DISK_BYTES = 4 << 30
 # The processor is emulated.
-LIMIT_SECONDS = harness.START_LIMIT_SECONDS = 600
+LIMIT_SECONDS = harness.broker.START_LIMIT_SECONDS = 600
 
 
 class Guest(harness.Broker):

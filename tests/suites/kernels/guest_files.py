@@ -10,8 +10,8 @@ import shutil
 import subprocess
 import tempfile
 
-import harness
-from debian_packages import Release
+from tests.support import harness
+from tests.support.debian_packages import Release
 
 HERE = pathlib.Path(__file__).resolve().parent
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla/kernels")

@@ -5,11 +5,11 @@ import random
 import sys
 import unittest
 
-import load
-from debian_packages import debian_mirror
-from guest import Guest, oldest
-from guest_files import LINUX_5_10, LINUX_6_1
-from power_cuts import Lost, Records, survive_power_cuts
+from tests.integration import load
+from tests.suites.kernels.guest import Guest, oldest
+from tests.suites.kernels.guest_files import LINUX_5_10, LINUX_6_1
+from tests.suites.kernels.power_cuts import Lost, Records, survive_power_cuts
+from tests.support.debian_packages import debian_mirror
 
 
 class Kernels(unittest.TestCase):

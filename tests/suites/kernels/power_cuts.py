@@ -4,8 +4,8 @@
 import re
 import time
 
-from guest import LIMIT_SECONDS
-from librdkafka import kafka
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.kernels.guest import LIMIT_SECONDS
 
 POWER_CUTS = 2
 PARTITIONS = 4

@@ -10,9 +10,9 @@ import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from control_group import Group
-from harness import Broker
-from wire import Wire, batch
+from tests.integration.control_group import Group
+from tests.integration.wire import Wire, batch
+from tests.support.harness import Broker
 
 MIB = 1024 * 1024
 LIMIT = 512 * MIB

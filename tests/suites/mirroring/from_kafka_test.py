@@ -11,13 +11,12 @@ import sys
 import threading
 import unittest
 
-import suite
-from harness import Broker, cli
-from librdkafka import kafka
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from mirrors import Procedure, create, do, group_states, records, wait_for
 from old_kafka import OldKafka, ZooKeeper
+from tests.integration.messages import Connection
+from tests.integration.mirrors import Procedure, create, do, group_states, records, wait_for
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import Broker, LocalCluster, cli, wait_until
+from tests.support.kafka import suite
 
 os.environ.setdefault("KAFKA_HEAP", "-Xmx512m -XX:TieredStopAtLevel=1")
 SMALL = ["transaction.state.log.num.partitions=1", "log.cleaner.dedupe.buffer.size=4194304"]

@@ -11,10 +11,9 @@ import time
 import types
 import unittest
 
-from harness import OTTLA, Broker, free_port, run
-from local_cluster import LocalCluster, wait_until
-from mirrors import create, do, failure, notes, rows, wait_for
-from registry_client import avro, with_listeners
+from tests.integration.mirrors import create, do, failure, notes, rows, wait_for
+from tests.integration.registry_client import avro, with_listeners
+from tests.support.harness import OTTLA, Broker, LocalCluster, free_port, run, wait_until
 
 SECRET = "correct-horse-battery"
 BASIC = "Basic " + base64.b64encode(f"mirror:{SECRET}".encode()).decode()

@@ -17,8 +17,8 @@ import urllib.parse
 from unittest import mock
 
 import aws_signer
-from harness import Broker
-from mirrors import Rewriter, behind_link, create, do, failure, wait_for
+from tests.integration.mirrors import Rewriter, behind_link, create, do, failure, wait_for
+from tests.support.harness import Broker
 
 REGION = "eu-west-1"
 SECRETS = {"BROKER": ("broker/secret", "a+b/c="), "PROFILE": ("profile-secret", None), "ROLE": ("role-secret", "t")}

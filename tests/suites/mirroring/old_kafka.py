@@ -4,8 +4,8 @@
 import pathlib
 import re
 
-from harness import Broker, run
-from librdkafka import CACHE
+from tests.suites.cluster.librdkafka import CACHE
+from tests.support.harness import Broker, run
 
 JARS = CACHE / "apache-kafka-2.3.1-with-zookeeper"
 LOGGING = """log4j.rootLogger=INFO,out

@@ -5,10 +5,9 @@ import pathlib
 import time
 import unittest
 
-import old_release
-from harness import Broker, cli, free_port
-from local_cluster import LocalCluster, Node, wait_until
-from mirrors import create, do, failure, records, rows, wait_for
+from tests.integration.mirrors import create, do, failure, records, rows, wait_for
+from tests.suites.upgrade import old_release
+from tests.support.harness import Broker, LocalCluster, Node, cli, free_port, wait_until
 
 
 def as_old(node):

@@ -7,10 +7,9 @@ import tempfile
 import types
 import unittest
 
-from console_client import AUTHORIZER, SecuredCluster
-from harness import OTTLA, Broker, free_port, run
-from local_cluster import wait_until
-from mirrors import create, do, failure, notes, rows, wait_for
+from tests.integration.console_client import AUTHORIZER, SecuredCluster
+from tests.integration.mirrors import create, do, failure, notes, rows, wait_for
+from tests.support.harness import OTTLA, Broker, free_port, run, wait_until
 
 SECRET = "correct-horse-battery"
 

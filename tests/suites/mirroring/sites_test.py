@@ -10,13 +10,13 @@ import tempfile
 import time
 import unittest
 
-import tiered
-from harness import Broker, free_port
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
-from mirrors import (Procedure, SlowLink, behind_link, create, do, failure, group_states, notes, partition, records,
-                     rows, wait_for)
-from registry_client import resident_bytes
+from tests.integration import tiered
+from tests.integration.messages import Connection
+from tests.integration.mirrors import (
+    Procedure, SlowLink, behind_link, create, do, failure, group_states, notes, partition, records, rows, wait_for,
+)
+from tests.integration.registry_client import resident_bytes
+from tests.support.harness import Broker, LocalCluster, free_port, wait_until
 
 
 class Procedures(unittest.TestCase):

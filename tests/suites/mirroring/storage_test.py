@@ -7,10 +7,10 @@ import shutil
 import tempfile
 import unittest
 
-import tiered
-from disk_full_test import MEBIBYTE, SIZE, small_disk
-from harness import Broker
-from mirrors import create, do, failure, records, wait_for
+from tests.integration import tiered
+from tests.integration.disk_full_test import MEBIBYTE, SIZE, small_disk
+from tests.integration.mirrors import create, do, failure, records, wait_for
+from tests.support.harness import Broker
 
 
 class Storage(unittest.TestCase):

@@ -10,7 +10,7 @@ import sys
 import traceback
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
-from watched_producer import WatchedProducer, retry
+from tests.suites.clients.librdkafka.watched_producer import WatchedProducer, retry
 
 
 class Transformer:

@@ -14,16 +14,15 @@ import time
 import types
 import unittest
 
-import tiered
-from coordinator_failure_test import write_malformed
-from dated_certificate import dated_certificate
-from disk_full_test import small_disk
-from fake_clock import FakeClock, remove_shared_memory
-from harness import Broker, cli, free_port, run
-from local_cluster import LocalCluster, ask, is_ready, states, wait_until
-from messages import Connection
 from recording import Recording, total
-from wire import Wire, batch
+from tests.integration import tiered
+from tests.integration.coordinator_failure_test import write_malformed
+from tests.integration.dated_certificate import dated_certificate
+from tests.integration.disk_full_test import small_disk
+from tests.integration.fake_clock import FakeClock, remove_shared_memory
+from tests.integration.messages import Connection
+from tests.integration.wire import Wire, batch
+from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, is_ready, run, states, wait_until
 
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 

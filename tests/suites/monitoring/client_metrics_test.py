@@ -2,18 +2,16 @@
 """The telemetry of real clients, with their default settings, reaches /metrics in a form that Prometheus reads."""
 
 import pathlib
-import sys
 import time
 import unittest
 import urllib.request
 
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(TESTS / "suites/cluster"))
-from harness import cli, run  # noqa: E402
-from librdkafka import kafka  # noqa: E402
-from metrics_test import Observed  # noqa: E402
-from telemetry_test import HOSTILE, get, push, pushed, subscribe  # noqa: E402
+from tests.integration.metrics_test import Observed
+from tests.integration.telemetry_test import HOSTILE, get, push, pushed, subscribe
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import cli, run
 
+TESTS = pathlib.Path(__file__).resolve().parents[2]
 KAFKA = str(TESTS / "support/kafka/kafka.sh")
 
 

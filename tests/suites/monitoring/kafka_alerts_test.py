@@ -13,10 +13,9 @@ import urllib.request
 import unittest
 
 from alert_runbooks_test import Node, create_on, write
-from disk_full_test import small_disk
-from harness import cli, free_port
-from local_cluster import LocalCluster, is_ready, wait_until
 from recording import RULES, total
+from tests.integration.disk_full_test import small_disk
+from tests.support.harness import LocalCluster, cli, free_port, is_ready, wait_until
 
 RULE_FILES = [RULES.with_name("kafka-names.yaml"), pathlib.Path(__file__).with_name("kafka_alerts.yaml")]
 NOT_LEADER_OR_FOLLOWER = 6

@@ -10,7 +10,7 @@ import tempfile
 import time
 import urllib.request
 
-from harness import run
+from tests.support.harness import run
 
 RULES = pathlib.Path(__file__).resolve().parents[3] / "docs/monitoring/alerts.yaml"
 # Lag in seconds grows in real time, of which a test has milliseconds.

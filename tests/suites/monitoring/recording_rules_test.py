@@ -5,12 +5,11 @@ import re
 import unittest
 
 from alert_runbooks_test import Node, create_on, write
-from coordinator_metrics_test import ONE_PARTITION, begin_transaction, end_transaction
-from harness import cli
-from local_cluster import LocalCluster, wait_until
-from messages import Connection
 from recording import RULES, Recording, total
-from wire import batch
+from tests.integration.coordinator_metrics_test import ONE_PARTITION, begin_transaction, end_transaction
+from tests.integration.messages import Connection
+from tests.integration.wire import batch
+from tests.support.harness import LocalCluster, cli, wait_until
 
 NAMES = RULES.with_name("kafka-names.yaml")
 RECORDED = set(re.findall("record: (.*)", NAMES.read_text(encoding="utf-8")))

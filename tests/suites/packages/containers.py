@@ -6,8 +6,8 @@ import re
 import tempfile
 import unittest
 
-from harness import run
-from tools import packed_by
+from tests.suites.packages.tools import packed_by
+from tests.support.harness import run
 
 BOOKWORM, TRIXIE = "debian:bookworm-slim", "ottla-packages-test:trixie"
 # A node that a shell starts and stops, and one record through it.

@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import unittest
 
-import shells
 from containers import BOOKWORM, TRIXIE, InContainer, import_trixie, release_files
-from harness import OTTLA, run
-from tools import ROOT, VERSION
+from tests.integration import shells
+from tests.suites.packages.tools import ROOT, VERSION
+from tests.support.harness import OTTLA, run
 
 
 class Tarball(InContainer):

@@ -11,8 +11,8 @@ import tempfile
 import unittest
 
 from containers import InContainer, release_files
-from harness import run
-from tools import ROOT, VERSION, from_conda_forge
+from tests.suites.packages.tools import ROOT, VERSION, from_conda_forge
+from tests.support.harness import run
 
 ARCHITECTURE = run("dpkg", "--print-architecture").stdout.decode().strip()
 IMAGE_FILE = f"ottla-{VERSION}-image-{ARCHITECTURE}.oci.tar"

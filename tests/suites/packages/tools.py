@@ -10,7 +10,7 @@ import shutil
 import sys
 import tempfile
 
-from harness import OTTLA, run
+from tests.support.harness import OTTLA, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 VERSION = run(OTTLA, "version").stdout.decode().split()[1]

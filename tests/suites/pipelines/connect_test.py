@@ -12,22 +12,12 @@ import re
 import tempfile
 import unittest
 
-import toolchains
-from harness import Broker
-from local_cluster import LocalCluster, wait_until
 from pipeline import (
-    PARTITIONS,
-    ROWS_PER_STEP,
-    TIMEOUT_SECONDS,
-    Writer,
-    http,
-    insert,
-    killed,
-    row,
-    stored,
-    wait_for_rows,
+    PARTITIONS, ROWS_PER_STEP, TIMEOUT_SECONDS, Writer, http, insert, killed, row, stored, wait_for_rows,
 )
 from servers import HERE, Postgres
+from tests.suites.clients import toolchains
+from tests.support.harness import Broker, LocalCluster, wait_until
 
 TOPIC = "shop.public.orders"
 SNAPSHOT_ROWS = 100

@@ -8,9 +8,8 @@ import threading
 import time
 import urllib.request
 
-from harness import cli
-from local_cluster import ask, wait_until
-from tiered import consume
+from tests.integration.tiered import consume
+from tests.support.harness import ask, cli, wait_until
 
 PARTITIONS = 6
 TIMEOUT_SECONDS = 180

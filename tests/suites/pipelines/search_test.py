@@ -9,11 +9,10 @@ import json
 import re
 import unittest
 
-import toolchains
-from harness import Broker, cli
-from local_cluster import LocalCluster
 from pipeline import PARTITIONS, ROWS_PER_STEP, Writer, http, insert, killed, row, stored, wait_for_rows
 from servers import HERE, OpenSearch, Postgres
+from tests.suites.clients import toolchains
+from tests.support.harness import Broker, LocalCluster, cli
 
 TOPIC = "orders"
 MAX_DOCUMENTS = 1_000_000

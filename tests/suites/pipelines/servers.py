@@ -7,8 +7,8 @@ import re
 import signal
 import zipfile
 
-import toolchains
-from harness import Broker, free_port, run
+from tests.suites.clients import toolchains
+from tests.support.harness import Broker, free_port, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 

@@ -10,9 +10,9 @@ import signal
 import subprocess
 
 import manual
-import old_release
-from harness import OTTLA, free_port
 from supervised import COMBINED, DEDICATED, ClusterCase, Node, voter_list
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, free_port
 
 LOST = "The quorum is lost"
 METADATA = "__cluster_metadata-0"

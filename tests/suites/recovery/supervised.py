@@ -11,8 +11,7 @@ import threading
 import unittest
 from collections.abc import Callable, Iterable
 
-from harness import OTTLA, free_port
-from local_cluster import is_ready, wait_until
+from tests.support.harness import OTTLA, free_port, is_ready, wait_until
 
 RESTART_SECONDS = 0.5
 Done = subprocess.CompletedProcess[str]

@@ -6,9 +6,8 @@ import json
 import resource
 import unittest
 
-from harness import Broker
-from local_cluster import wait_until
-from registry_client import avro, cpu_seconds, fill_schemas, resident_bytes, with_listeners
+from tests.integration.registry_client import avro, cpu_seconds, fill_schemas, resident_bytes, with_listeners
+from tests.support.harness import Broker, wait_until
 
 
 class Scale(unittest.TestCase):

@@ -13,10 +13,10 @@ import pathlib
 import subprocess
 import unittest
 
-import toolchains
-import wire
-from local_cluster import LocalCluster, is_ready, wait_until
-from registry_client import avro, with_listeners
+from tests.integration import wire
+from tests.integration.registry_client import avro, with_listeners
+from tests.suites.clients import toolchains
+from tests.support.harness import LocalCluster, is_ready, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 FORMATS = ("AVRO", "JSON", "PROTOBUF")

@@ -4,7 +4,7 @@ another one depends on. Each is (API and a remark, version, fields)."""
 import struct
 import uuid
 
-import wire
+from tests.integration import wire
 
 TOPIC, GROUP, CONSUMERS, TRANSACTION = "the-topic", "the-group", "the-consumers", "the-transaction"
 NOBODY = 77  # the id of no node

@@ -11,11 +11,11 @@ import pathlib
 
 import api_requests
 import either
-import suite
 from api_requests import CONSUMERS, GROUP, TOPIC, TRANSACTION
 from either import Client
-from messages import SCHEMA
-from suite import equal
+from tests.integration.messages import SCHEMA
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 VERDICTS = pathlib.Path(__file__).with_name("api_verdicts.txt")
 OPERATIONS = dict(all=2, read=3, write=4, create=5, delete=6, alter=7, describe=8, action=9, describe_configs=10,

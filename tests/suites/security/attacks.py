@@ -11,11 +11,11 @@ import subprocess
 import doors
 import sasl_wire
 import strangers
-import suite
 import tokens
 import world
 from sasl_wire import API_VERSIONS, AUTHENTICATE, AUTHENTICATION_FAILED, Wire, plain, request, scram_fields, sized
-from suite import equal
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import PLAIN, SCRAM, Certificates, Door, SecuredBroker
 
 SHA256 = "SCRAM-SHA-256"

@@ -8,13 +8,13 @@ import pathlib
 import re
 
 import either
-import harness
-import suite
-import wire
 import world
 from api_rules import DENY, acl
 from either import ADMIN, Client
-from suite import equal
+from tests.integration import wire
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 ALICE, KEY = ("alice", "alice-secret"), "the audit secret"
 RECORD = wire.batch([b"x"])

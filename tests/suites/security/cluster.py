@@ -4,10 +4,10 @@ passwords or with certificates; the leader is killed meanwhile."""
 import contextlib
 import os
 
-import harness
-import suite
 import world
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import Certificates, Door, plain_login, scram_login
 
 ADMIN, NODE = ("admin", "admin-secret"), ("node", "node-secret")

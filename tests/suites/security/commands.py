@@ -2,10 +2,10 @@
 """`ottla user` and `ottla acl`, and the same under Kafka's names: from a new user to what he may do, and why."""
 import subprocess
 
-import harness
-import suite
 import world
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import Certificates, Door, SecuredBroker
 
 UMA = ("uma", "uma's secret")

@@ -5,12 +5,12 @@ import pathlib
 import select
 
 import doors
-import harness
 import sasl_wire
-import suite
 import world
 from sasl_wire import AUTHENTICATE, AUTHENTICATION_FAILED, Wire, daemon, plain, request, sized
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import PLAIN, Certificates, Door, SecuredBroker
 
 DORA = ("dora", "directory secret")

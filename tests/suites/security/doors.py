@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every way in, right and wrong: kcat (librdkafka) and Kafka's own tools over TLS and each SASL mechanism."""
 import world
-from suite import equal
+from tests.support.kafka.suite import equal
 from world import PLAIN, SCRAM, Certificates, Door, SecuredBroker
 
 CONFIGS = "org.apache.kafka.tools.ConfigCommand"

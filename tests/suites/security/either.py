@@ -7,10 +7,10 @@ import pathlib
 import re
 import ssl
 
-import harness
-import messages
-import suite
 import world
+from tests.integration import messages
+from tests.support import harness
+from tests.support.kafka import suite
 
 ADMIN, NODE = ("admin", "admin-secret"), ("node", "node-secret")
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"

@@ -13,13 +13,13 @@ import urllib.error
 import urllib.request
 from unittest import mock
 
-import harness
 import sasl_wire
-import suite
 import tokens
 import world
 from sasl_wire import Wire
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from tokens import BEARER_MODULE, encoded
 from world import PASSWORD, Certificates, Door, SecuredBroker
 

@@ -11,12 +11,12 @@ from unittest import mock
 
 import cluster
 import doors
-import harness
 import sasl_wire
-import suite
 import world
 from sasl_wire import AUTHENTICATION_FAILED, Wire, ottla, sized, wait_for_line
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import Certificates, Door, SecuredBroker
 
 REALM = "OTTLA.TEST"

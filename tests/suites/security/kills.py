@@ -10,11 +10,11 @@ import threading
 
 import audit
 import either
-import suite
 from doors import TOPICS
 from either import ADMIN, NODE
 from rules import ACLS
-from suite import equal
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import Certificates, Door
 
 WRITER = ("writer", "writer-secret")

@@ -9,13 +9,13 @@ import urllib.request
 from unittest import mock
 
 import doors
-import harness
 import sasl_wire
-import suite
 import tokens
 import world
 from sasl_wire import Wire, ottla, plain
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import PLAIN, SCRAM, Certificates, Door, SecuredBroker
 
 MASTER, MISTYPED, OAUTH = "master-of-tokens", "mistyped-password", "secret-for-the-issuer"

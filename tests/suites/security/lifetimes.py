@@ -15,9 +15,9 @@ import time
 import urllib.error
 
 import either
-import harness
-import suite
 import world
+from tests.support import harness
+from tests.support.kafka import suite
 from vault import DIRECT, Authority, Vault
 
 RELOAD_LIMIT_SECONDS = 10

@@ -9,12 +9,12 @@ import ssl
 import urllib.request
 
 import either
-import harness
-import suite
 import world
-from dated_certificate import dated_certificate
 from doors import CONFIGS
 from either import Client
+from tests.integration.dated_certificate import dated_certificate
+from tests.support import harness
+from tests.support.kafka import suite
 from world import Certificates, Door
 
 OWN = "listener.name.client.ssl."

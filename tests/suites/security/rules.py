@@ -2,7 +2,7 @@
 """Access rules from kafka-acls to the client that they let through, or not: what a user may not see is not there."""
 import doors
 import world
-from suite import equal, tool
+from tests.support.kafka.suite import equal, tool
 from world import SCRAM, Certificates, Door, SecuredBroker
 
 ACLS = "org.apache.kafka.tools.AclCommand"

@@ -10,9 +10,9 @@ import struct
 import subprocess
 import time
 
-import harness
-import suite
 import world
+from tests.support import harness
+from tests.support.kafka import suite
 
 METADATA, HANDSHAKE, API_VERSIONS, AUTHENTICATE = 3, 17, 18, 36
 AUTHENTICATION_FAILED = 58

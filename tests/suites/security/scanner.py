@@ -6,8 +6,8 @@ import pathlib
 import sys
 
 import sasl_wire
-import suite
 import world
+from tests.support.kafka import suite
 from world import Certificates, SecuredBroker
 
 VERSION = "6.3.1"

@@ -5,9 +5,9 @@ import os
 import pathlib
 from unittest import mock
 
-import suite
 import world
 from sasl_wire import ottla, wait_for_line
+from tests.support.kafka import suite
 from tokens import Issuer, bearer_door
 from world import SCRAM, Certificates, Door, SecuredBroker
 

@@ -8,11 +8,11 @@ import socket
 import ssl
 import subprocess
 
-import harness
-import suite
 import world
 from sasl_wire import API_VERSIONS, request
-from suite import equal
+from tests.support import harness
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 SECRET, OTHER, UMLAUT = "store-secret", "key-secret", "grün-€-secret"
 EC = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")

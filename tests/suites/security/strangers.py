@@ -8,7 +8,7 @@ import ssl
 import struct
 
 import doors
-from suite import equal
+from tests.support.kafka.suite import equal
 from world import PLAIN, Certificates, Door, SecuredBroker
 
 ROUNDS = 100

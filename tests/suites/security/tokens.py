@@ -13,10 +13,10 @@ import time
 
 import cluster
 import doors
-import suite
 import world
 from sasl_wire import ottla
-from suite import equal
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 from world import SCRAM, Certificates, Door, SecuredBroker
 
 TOKENS = "org.apache.kafka.tools.DelegationTokenCommand"

@@ -10,8 +10,8 @@ import subprocess
 import sys
 import urllib.request
 
-import harness
-import suite
+from tests.support import harness
+from tests.support.kafka import suite
 
 VERSION = "2.0.1"
 PREFIX = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla", f"vault-{VERSION}")

@@ -3,17 +3,17 @@
 directory that changes hands both ways, and in a mixed cluster whose active controller is now the one, now the other."""
 import base64
 
-import kills
 import doors
 import either
-import suite
-import wire
+import kills
 import world
 from api_rules import acl
 from either import ADMIN, Client
-from messages import error_codes
 from rules import ACLS
-from suite import equal
+from tests.integration import wire
+from tests.integration.messages import error_codes
+from tests.support.kafka import suite
+from tests.support.kafka.suite import equal
 
 SCRAM = "SCRAM-SHA-512"
 LIMITED = ("limited", "limited-secret")

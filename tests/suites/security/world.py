@@ -5,8 +5,8 @@ import os
 import subprocess
 import tempfile
 
-import harness
-import suite
+from tests.support import harness
+from tests.support.kafka import suite
 
 PASSWORD = "store-secret"
 # A user of each kind; what clients say of themselves.

@@ -9,7 +9,7 @@ import random
 import threading
 import time
 
-from free_ports import free_port
+from tests.support.harness import free_port
 
 PASSING_FAULTS = ("slow_down", "reset", "lost_response", "cut_response", "flipped_upload")
 DENIED = b"<Error><Code>AccessDenied</Code><Message>not authorized to perform: kms:Decrypt</Message></Error>"

@@ -7,8 +7,8 @@ import re
 import shutil
 import subprocess
 
-import suite
-from seaweed import CACHE
+from tests.suites.tiering.seaweed import CACHE
+from tests.support.kafka import suite
 
 FOLDER = "kafka-tiered-storage"
 INDEXES = {

@@ -6,28 +6,15 @@ import tempfile
 import time
 import unittest
 
-import kafka_store
-from harness import Broker
 from ledger import Ledger, read_committed
-from local_cluster import wait_until
-from messages import Connection
-from suite import ApacheKafka
-from tiered import (
-    FAST,
-    FIRST_NOT_UPLOADED,
-    LAST_UPLOADED,
-    LOCAL_START,
-    LOG_END,
-    consume,
-    create,
-    list_offset,
-    lose_disks,
-    offset,
-    produce,
-    restore,
-    wait_for_backup,
-    wait_until_remote,
+from tests.integration.messages import Connection
+from tests.integration.tiered import (
+    FAST, FIRST_NOT_UPLOADED, LAST_UPLOADED, LOCAL_START, LOG_END, consume, create, list_offset, lose_disks, offset,
+    produce, restore, wait_for_backup, wait_until_remote,
 )
+from tests.suites.tiering import kafka_store
+from tests.support.harness import Broker, wait_until
+from tests.support.kafka.suite import ApacheKafka
 
 PARTITIONS = 4
 ON = {"remote.storage.enable": "true"}

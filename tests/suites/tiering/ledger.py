@@ -4,7 +4,7 @@
 import collections
 import contextlib
 
-from librdkafka import kafka
+from tests.suites.cluster.librdkafka import kafka
 
 
 class Ledger:

@@ -9,34 +9,18 @@ import shutil
 import time
 
 import s3_test
-import seaweed
 from faulty_proxy import FaultyProxy
-from harness import Broker, cli
-from librdkafka import kafka
-from local_cluster import states, wait_until
-from messages import Connection
-from registry_client import avro, with_listeners
 from s3_test import S3
 from scale_test import METADATA, events
-from tiered import (
-    FAST,
-    LAST_UPLOADED,
-    LOCAL_START,
-    LOG_START,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    offset,
-    orphans,
-    points,
-    produce,
-    report_of,
-    restore,
-    three_nodes,
-    wait_for_backup,
-    wait_until_remote,
+from tests.integration.messages import Connection
+from tests.integration.registry_client import avro, with_listeners
+from tests.integration.tiered import (
+    FAST, LAST_UPLOADED, LOCAL_START, LOG_START, consume, create, doctor, lose_disks, offset, orphans, points, produce,
+    report_of, restore, three_nodes, wait_for_backup, wait_until_remote,
 )
+from tests.suites.cluster.librdkafka import kafka
+from tests.suites.tiering import seaweed
+from tests.support.harness import Broker, cli, states, wait_until
 
 setUpModule = s3_test.setUpModule
 LINES = [f"line-{number}" for number in range(10)]

@@ -6,11 +6,10 @@ import itertools
 import time
 
 import s3_test
-from harness import cli
-from librdkafka import kafka
-from local_cluster import wait_until
 from s3_test import S3
-from tiered import TIERED, consume, create, produce, wait_for_backup, wait_until_remote
+from tests.integration.tiered import TIERED, consume, create, produce, wait_for_backup, wait_until_remote
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import cli, wait_until
 
 setUpModule = s3_test.setUpModule
 MIB = 1 << 20

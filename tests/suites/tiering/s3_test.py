@@ -9,32 +9,16 @@ import tempfile
 import unittest
 import unittest.mock
 
-import seaweed
 from faulty_proxy import PASSING_FAULTS, FaultyProxy
-from harness import Broker, cli, run
 from ledger import Ledger, read_committed
-from local_cluster import ask, wait_until
-from metrics_test import Observed
-from tiered import (
-    FAST,
-    FIRST_NOT_UPLOADED,
-    LOCAL_START,
-    LOG_END,
-    LOG_START,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    offset,
-    orphans,
-    produce,
-    report_of,
-    restore,
-    three_nodes,
-    wait_for_backup,
-    wait_until_remote,
+from tests.integration.metrics_test import Observed
+from tests.integration.tiered import (
+    FAST, FIRST_NOT_UPLOADED, LOCAL_START, LOG_END, LOG_START, consume, create, doctor, lose_disks, offset, orphans,
+    produce, report_of, restore, three_nodes, wait_for_backup, wait_until_remote,
 )
-from wire import Wire
+from tests.integration.wire import Wire
+from tests.suites.tiering import seaweed
+from tests.support.harness import Broker, ask, cli, run, wait_until
 
 S3 = seaweed.Seaweed()
 LINES = [f"{number:01000}" for number in range(5000)]

@@ -11,12 +11,11 @@ import time
 import unittest
 import uuid
 
-from harness import run
-from librdkafka import kafka
-from local_cluster import wait_until
-from messages import Codec
-from metrics_test import Observed
-from tiered import LAST_UPLOADED, TIERED, create, offset, produce, wait_until_remote
+from tests.integration.messages import Codec
+from tests.integration.metrics_test import Observed
+from tests.integration.tiered import LAST_UPLOADED, TIERED, create, offset, produce, wait_until_remote
+from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import run, wait_until
 
 MIB = 1 << 20
 METADATA = "__remote_log_metadata"

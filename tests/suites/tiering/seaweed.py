@@ -13,8 +13,7 @@ import tempfile
 import urllib.parse
 import xml.etree.ElementTree
 
-from free_ports import free_port
-from local_cluster import wait_until
+from tests.support.harness import free_port, wait_until
 
 VERSION = "4.18"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")

@@ -8,26 +8,13 @@ import pathlib
 import tempfile
 import unittest
 
-import mirrors
-import old_release
-from harness import OTTLA, Broker, cli, free_port, run
-from local_cluster import ask, states, wait_until
-from tiered import (
-    CONTINUOUS,
-    FAST,
-    TIERED,
-    consume,
-    create,
-    doctor,
-    lose_disks,
-    orphans,
-    points,
-    produce,
-    restore,
-    three_nodes,
-    wait_for_backup,
-    wait_until_remote,
+from tests.integration import mirrors
+from tests.integration.tiered import (
+    CONTINUOUS, FAST, TIERED, consume, create, doctor, lose_disks, orphans, points, produce, restore, three_nodes,
+    wait_for_backup, wait_until_remote,
 )
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, ask, cli, free_port, run, states, wait_until
 
 OLD = old_release.program()
 INHERITING = ["remote.storage.enable=true", "local.retention.ms=1"]

@@ -8,10 +8,10 @@ import pathlib
 import re
 import unittest
 
-import load
-import old_release
-from harness import OTTLA, Broker, run
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, run
 
 OLD = old_release.program()
 MAKERS = (load.Maker(0, 64, b"x" * 1000), load.Maker(0, 1, b"small"))

@@ -4,12 +4,12 @@
 import shutil
 import unittest
 
-import old_release
 from backup_test import OLD, use
-from departure_test import LINES, fill, said
-from disk_procedures_test import second, with_two_disks
-from harness import OTTLA, Broker, cli
-from tiered import consume
+from tests.integration.departure_test import LINES, fill, said
+from tests.integration.disk_procedures_test import second, with_two_disks
+from tests.integration.tiered import consume
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, cli
 
 
 @unittest.skipUnless(old_release.RELEASE in ("0.4.0", "0.5.0"), "other releases have no trash, or move it")

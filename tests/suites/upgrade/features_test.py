@@ -10,28 +10,17 @@ import os
 import tempfile
 import unittest
 
-import mirrors
-import old_release
 from backup_test import OLD, use
-from harness import OTTLA, Broker, cli, run
-from local_cluster import LocalCluster, ask, states, wait_until
-from mirrors import do
-from registry_client import avro, with_listeners
-from share_workload import ShareWorkload
-from tiered import (
-    FAST,
-    LOCAL_START,
-    TIERED,
-    consume,
-    create,
-    lose_disks,
-    offset,
-    produce,
-    restore,
-    three_nodes,
-    wait_for_backup,
+from tests.integration import mirrors
+from tests.integration.mirrors import do
+from tests.integration.registry_client import avro, with_listeners
+from tests.integration.tiered import (
+    FAST, LOCAL_START, TIERED, consume, create, lose_disks, offset, produce, restore, three_nodes, wait_for_backup,
     wait_until_remote,
 )
+from tests.suites.cluster.share_workload import ShareWorkload
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, run, states, wait_until
 
 PARTITIONS = 3
 SUBJECT = "orders-value"

@@ -9,22 +9,22 @@ import pathlib
 import tempfile
 import unittest
 
-import old_release
-import tiering_off_test
 from backup_test import OLD, use
-from coordinator_failure_test import write_malformed
-from dead_letters import DeadLetters
-from departure_test import LINES, said
-from departure_test import fill as fill_on
-from disk_procedures_test import second, take_out, with_two_disks
-from harness import OTTLA, Broker, cli, run
-from local_cluster import LocalCluster, ask, is_ready, wait_until
-from mirror_switch_test import call, commit, committed
-from mirror_test import trim
-from mirrors import do, group_states, records
-from missing_files_test import MISSING, RECORDS, fill, remove, replace_by_copy, segments
-from slow_readers_test import mounted
-from tiered import CONTINUOUS, LOG_START, consume, create, lose_disks, offset, produce, three_nodes, wait_for_backup
+from tests.integration import tiering_off_test
+from tests.integration.coordinator_failure_test import write_malformed
+from tests.integration.dead_letters import DeadLetters
+from tests.integration.departure_test import LINES, fill as fill_on, said
+from tests.integration.disk_procedures_test import second, take_out, with_two_disks
+from tests.integration.mirror_switch_test import call, commit, committed
+from tests.integration.mirror_test import trim
+from tests.integration.mirrors import do, group_states, records
+from tests.integration.missing_files_test import MISSING, RECORDS, fill, remove, replace_by_copy, segments
+from tests.integration.slow_readers_test import mounted
+from tests.integration.tiered import (
+    CONTINUOUS, LOG_START, consume, create, lose_disks, offset, produce, three_nodes, wait_for_backup,
+)
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, is_ready, run, wait_until
 
 ONE_REPLICA = [
     "default.replication.factor=1",

@@ -9,25 +9,15 @@ import collections
 import tempfile
 import unittest
 
-import chaos
-import load
-import mirrors
-import old_release
 from backup_test import OLD, use
 from features_test import Cluster
-from harness import OTTLA, Broker, run
-from local_cluster import ask, states, wait_until
-from tiered import (
-    CONTINUOUS,
-    TIERED,
-    consume,
-    create,
-    lose_disks,
-    report_of,
-    restore,
-    three_nodes,
-    wait_until_remote,
+from tests.integration import load, mirrors
+from tests.integration.tiered import (
+    CONTINUOUS, TIERED, consume, create, lose_disks, report_of, restore, three_nodes, wait_until_remote,
 )
+from tests.suites.cluster import chaos
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, Broker, ask, run, states, wait_until
 from upgrade_test import RECORDS_PER_SECOND, note_transaction_errors, wait_for_progress
 
 # The first pair is undeleted and deleted again at each step. The second stays in the trash until every node has

@@ -11,13 +11,12 @@ import os
 import re
 import unittest
 
-import chaos
-import load
-import nodes
-import old_release
-from harness import OTTLA, run
-from history import Anomaly
-from wire import Wire
+from tests.integration import load
+from tests.integration.wire import Wire
+from tests.suites.cluster import chaos, nodes
+from tests.suites.cluster.history import Anomaly
+from tests.suites.upgrade import old_release
+from tests.support.harness import OTTLA, run
 
 OLD = old_release.program()
 RECORDS_PER_SECOND = 50

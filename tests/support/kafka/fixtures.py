@@ -2,8 +2,8 @@
 """Topics, group members and producers on a broker, and the good requests that they send."""
 import struct
 
-import wire
-from messages import Codec
+from tests.integration import wire
+from tests.integration.messages import Codec
 
 TIMESTAMP = 1_600_000_000_000
 LONG_MS = 900_000

@@ -12,8 +12,8 @@ import struct
 import time
 import uuid
 
-import messages
-from messages import Codec, Connection, NO_ID, error_codes
+from tests.integration import messages
+from tests.integration.messages import NO_ID, Codec, Connection, error_codes
 
 CLOSED = "closed"
 UNKNOWN_ID = uuid.UUID(int=0x1234 << 64 | 0x5678)

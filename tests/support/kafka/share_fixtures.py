@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Share partitions and share sessions on one broker, without a group coordinator, and the requests that they send."""
 
-from fixtures import GROUP
+from tests.support.kafka.fixtures import GROUP
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 NO_RECORDS = {"max_wait_ms": 0, "min_bytes": 0, "max_bytes": 0, "max_records": 0}

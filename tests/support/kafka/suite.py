@@ -23,8 +23,7 @@ LEADER_LIMIT_SECONDS = 60
 NO_LEADER = (3, 5, 6)
 
 os.environ.setdefault("OTTLA", "")
-sys.path.insert(0, str(ROOT / "tests/integration"))
-import harness  # noqa: E402  (needs the path above)
+from tests.support import harness  # noqa: E402
 
 
 class ApacheKafka(harness.Broker):

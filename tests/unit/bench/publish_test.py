@@ -1,15 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../../support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """What bench/versus_kafka/publish.py makes of the rounds of a run."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "bench/versus_kafka"))
-import publish  # noqa: E402
-from results import Results  # noqa: E402
+from bench.versus_kafka import publish
+from bench.versus_kafka.results import Results
 
 FACTS = dict.fromkeys("ottla kafka java cpus cpu memory_gib system kernel file_system seconds".split(), 1)
 PAGE = "before\n<!--bench:tools-->\nold\n<!--/bench-->\nafter\n"

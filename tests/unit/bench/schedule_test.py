@@ -1,19 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../../support/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """bench/versus_kafka/schedule.py with a site and a row that only note what they are asked to do."""
 
 import contextlib
 import io
-import pathlib
-import sys
 import types
 import unittest
 
-sys.dont_write_bytecode = True
-BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
-sys.path[:0] = [str(BENCH / "versus_kafka"), str(BENCH / "volume")]
-from load_generator import Failed  # noqa: E402
-from schedule import Contestant, Row, Site, run_row  # noqa: E402
+from bench.versus_kafka.load_generator import Failed
+from bench.versus_kafka.schedule import Contestant, Row, Site, run_row
 
 
 class Schedule(unittest.TestCase):

@@ -6,7 +6,7 @@ import threading
 import traceback
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from watched_producer import WatchedProducer, retry
+from tests.suites.clients.librdkafka.watched_producer import WatchedProducer, retry
 
 CLASSIC = {"session.timeout.ms": 10000, "heartbeat.interval.ms": 500}
 PROTOCOLS = {"eager": CLASSIC | {"partition.assignment.strategy": "range"},

@@ -1,18 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reproduces librdkafka's issue 5511 (docs/CLIENTS.md). After `run` has installed the library:
 
-  TARGET=kafka build/clients/librdkafka/bin/python tests/suites/clients/librdkafka/send_offsets_hang.py     (or OTTLA=binary)
+  export PYTHONPATH=$PWD TARGET=kafka     (or OTTLA=binary)
+  build/clients/librdkafka/bin/python tests/suites/clients/librdkafka/send_offsets_hang.py
 """
 import concurrent.futures
 import os
-import pathlib
-import sys
 import time
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import driver  # noqa: E402  (needs the path above)
+from tests.suites.clients import driver
 
 LIMIT_SECONDS = 45
 

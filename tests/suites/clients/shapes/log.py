@@ -6,11 +6,10 @@ import dataclasses
 import struct
 import time
 
-import wire
-from harness import Broker
-from local_cluster import wait_until
-from messages import Connection
-from tiered import LOG_END, LOG_START, offset
+from tests.integration import wire
+from tests.integration.messages import Connection
+from tests.integration.tiered import LOG_END, LOG_START, offset
+from tests.support.harness import Broker, wait_until
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 NOT_READY = frozenset({3, 5, 6, 14, 15, 16, 19, 51})

@@ -10,14 +10,12 @@ import os
 import tempfile
 from collections.abc import Iterator
 
-import kafka_store
-import mirrors
-import tiered
-from harness import Broker
-from local_cluster import wait_until
 from log import Log
 from shapes import Shape
-from suite import ApacheKafka
+from tests.integration import mirrors, tiered
+from tests.suites.tiering import kafka_store
+from tests.support.harness import Broker, wait_until
+from tests.support.kafka.suite import ApacheKafka
 
 SETTINGS = [
     *tiered.FAST,

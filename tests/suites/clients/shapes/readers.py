@@ -10,8 +10,8 @@ import pathlib
 import subprocess
 from collections.abc import Callable
 
-import suite
-import toolchains
+from tests.suites.clients import toolchains
+from tests.support.kafka import suite
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = toolchains.build_directory(HERE)

@@ -7,9 +7,9 @@ A `yield` begins a new leader epoch. All histories share those restarts.
 import dataclasses
 from collections.abc import Callable, Iterator
 
-from harness import cli
 from log import Log
-from suite import ApacheKafka
+from tests.support.harness import cli
+from tests.support.kafka.suite import ApacheKafka
 
 History = Callable[[Log], Iterator[None] | None]
 COMPACTED = {"cleanup.policy": "compact,delete", "min.cleanable.dirty.ratio": "0"}

@@ -21,7 +21,7 @@ import tempfile
 import unittest
 
 import yaml
-from engine import IMAGE, Project, inspect, logs, run, wait_until, warnings_in
+from tests.suites.docker.engine import IMAGE, Project, inspect, logs, run, wait_until, warnings_in
 
 FILES = pathlib.Path(__file__).resolve().parent / "files"
 RECORDS = [f"record {number}" for number in range(20)]

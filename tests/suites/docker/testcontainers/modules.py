@@ -7,14 +7,11 @@ Some modules choose their mode by the tag, so the image gets two of Confluent's.
 
 import os
 import pathlib
-import sys
 import tempfile
 import unittest
 
-from engine import IMAGE, PREFIX, ROOT, run
-
-sys.path.insert(0, str(ROOT / "tests/suites/clients"))
-import toolchains  # noqa: E402  (needs the path above)
+from tests.suites.clients import toolchains
+from tests.suites.docker.engine import IMAGE, PREFIX, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 

@@ -11,9 +11,9 @@ import tempfile
 import unittest
 import zipfile
 
-import testing_page
-from harness import run
-from tools import ROOT, VERSION, from_conda_forge, from_pypi, packed_by
+from tests.integration import testing_page
+from tests.suites.packages.tools import ROOT, VERSION, from_conda_forge, from_pypi, packed_by
+from tests.support.harness import run
 
 PLATFORM = f"manylinux_2_34_{platform.machine()}"
 TOOLS = ("auditwheel==6.8.2", "hatchling==1.33.0", "mypy==2.5.0")

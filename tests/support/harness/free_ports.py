@@ -19,21 +19,21 @@ LOCK_FILE = f"/tmp/ottla-test-ports-{os.getuid()}.lock"
 class PortAllocator:
     """One per process and lock file: a process does not conflict with its own locks."""
 
-    def __init__(self, ports=PORTS, lock_file=LOCK_FILE):
+    def __init__(self, ports: range = PORTS, lock_file: str = LOCK_FILE) -> None:
         self.ports = ports
         self.locks = os.open(lock_file, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
-        self.reserved = {}
+        self.reserved: dict[int, object] = {}
 
-    def reserve(self, following=0):
+    def reserve(self, following: int = 0) -> int:
         """The first of `following` + 1 consecutive ports."""
         candidates = self.ports[:len(self.ports) - following]
         start = random.randrange(len(candidates))
-        for first in (*candidates[start:], *candidates[:start]):
+        for first in [*candidates[start:], *candidates[:start]]:
             if all(self._try_reserve(port) for port in range(first, first + following + 1)):
                 return first
         raise RuntimeError(f"no {following + 1} consecutive free ports from {self.ports[0]} to {self.ports[-1]}")
 
-    def _try_reserve(self, port):
+    def _try_reserve(self, port: int) -> bool:
         token = object()
         if self.reserved.setdefault(port, token) is not token:  # atomic, for callers in several threads
             return False

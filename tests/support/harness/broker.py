@@ -10,9 +10,10 @@ import signal
 import subprocess
 import tempfile
 import threading
-import time
+from collections.abc import Iterable
 
-from free_ports import free_port
+from .free_ports import free_port
+from .waiting import wait_until
 
 OTTLA = os.environ["OTTLA"]
 START_LIMIT_SECONDS = 60
@@ -58,7 +59,9 @@ class Broker:
         return words
 
     def start(self):
-        ready, ended = self.spawn()
+        self.wait_ready(*self.spawn())
+
+    def wait_ready(self, ready: threading.Event, ended: threading.Event) -> None:
         if not ready.wait(START_LIMIT_SECONDS) or ended.is_set():
             raise AssertionError("the broker did not start:\n" + "".join(self.lines[-40:]))
 
@@ -84,10 +87,8 @@ class Broker:
 
     def wait_for_log(self, text):
         """A line is written by a thread of its own, so it can arrive after the response that it is about."""
-        deadline = time.monotonic() + 30
-        while not any(text in line for line in self.lines):
-            assert time.monotonic() < deadline, f"'{text}' is not logged:\n" + "".join(self.lines[-40:])
-            time.sleep(0.01)
+        wait_until(lambda: any(text in line for line in self.lines), 30, pause=0.01,
+                   what=lambda: f"'{text}' is logged:\n" + "".join(self.lines[-40:]))
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
@@ -108,6 +109,12 @@ class Broker:
     def restart(self, how):
         getattr(self, how)()
         self.start()
+
+
+def start_together(nodes: Iterable[Broker]) -> None:
+    """Starts all before it waits for any, because a voter is ready only once a majority runs."""
+    for node, events in [(node, node.spawn()) for node in nodes]:
+        node.wait_ready(*events)
 
 
 def run(*words, stdin=None, check=True, timeout=120):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes of one cluster as processes on this machine: three that found it, and others that join."""
 import json
-import time
 import urllib.error
 import urllib.request
 
-from harness import START_LIMIT_SECONDS, Broker, cli, free_port
+from .broker import Broker, cli, start_together
+from .free_ports import free_port
 
 SHARED = ["controller.listener.names=CONTROLLER", "inter.broker.listener.name=PLAINTEXT", "default.replication.factor=3",
           "min.insync.replicas=2", "offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0"]
@@ -21,13 +21,6 @@ def states(cluster):
     found = {row["check"]: row["state"] for row in json.loads(done.stdout)}
     assert (done.returncode == 0) == (set(found.values()) == {"good"}), found
     return found
-
-
-def wait_until(condition, limit=60):
-    until = time.monotonic() + limit
-    while not condition():
-        assert time.monotonic() < until, f"it has not come true within {limit} s"
-        time.sleep(0.1)
 
 
 def is_ready(node):
@@ -74,10 +67,7 @@ class LocalCluster:
 
     def __enter__(self):
         try:
-            started = [(node, *node.spawn()) for node in self.nodes]
-            for node, ready, ended in started:
-                if not ready.wait(START_LIMIT_SECONDS) or ended.is_set():
-                    raise AssertionError(f"node {node.number} did not start")
+            start_together(self.nodes)
         except BaseException as problem:
             self.__exit__(type(problem))
             raise
