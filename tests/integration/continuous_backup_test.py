@@ -15,7 +15,7 @@ from tests.integration.tiered import (
     restore, three_nodes, wait_for_backup,
 )
 from tests.integration.wire import record, seal
-from tests.support.harness import START_LIMIT_SECONDS, Broker, cli, run, states, wait_until
+from tests.support.harness import Broker, cli, run, start_together, states, wait_until
 
 TOPICS = {
     "plain": [],
@@ -98,8 +98,7 @@ class ContinuousBackup(unittest.TestCase):
     def restore_all(self, cluster):
         lose_disks(*cluster.nodes)
         outputs = [restore(node, "--force") for node in cluster.nodes]
-        for ready, _ in [node.spawn() for node in cluster.nodes]:
-            self.assertTrue(ready.wait(START_LIMIT_SECONDS))
+        start_together(cluster.nodes)
         return outputs
 
     def has_in_store(self, text):

@@ -10,10 +10,10 @@ import pathlib
 import threading
 import time
 import unittest
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from tests.integration.wire import Wire, batch, record, seal
-from tests.support.harness import OTTLA, Broker, cli, run
+from tests.support.harness import OTTLA, Broker, cli, run, wait_until
 
 LIMIT_SECONDS = 300
 SETTINGS = ["ottla.shards=2", "log.retention.check.interval.ms=500", "log.cleaner.backoff.ms=200"]
@@ -39,13 +39,6 @@ def files_with(broker: Broker, text: bytes) -> list[str]:
 def put(wire: Wire, topic: str, key: bytes, value: bytes | None) -> None:
     error, _ = wire.produce(topic, seal(1, record(0, value, key), int(time.time() * 1000)))
     assert error == 0, f"{topic}: produce failed with error {error}"
-
-
-def wait_until(condition: Callable[[], bool], seconds: float = LIMIT_SECONDS) -> bool:
-    deadline = time.monotonic() + seconds
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(2)
-    return condition()
 
 
 @contextlib.contextmanager
@@ -91,7 +84,8 @@ def write_and_remove(broker: Broker, configs: dict[str, str]) -> None:
             is_readable = b"secret" in wire.fetch("compacted", 0, 0)[2]
             return not is_readable and not any(name.startswith("compacted-") for name in files_with(broker, b"secret"))
 
-        assert wait_until(has_compacted, 60)
+        wait_until(has_compacted, 60, pause=2)
+        assert has_compacted()
 
 
 class Erase(unittest.TestCase):
@@ -105,7 +99,8 @@ class Erase(unittest.TestCase):
                 stack.enter_context(other_load(broker, pause, size))
                 write_and_remove(broker, configs)
                 brokers.append(broker)
-            wait_until(lambda: not any(files_with(broker, b"secret") for broker in brokers), LIMIT_SECONDS - 60)
+            wait_until(lambda: not any(files_with(broker, b"secret") for broker in brokers), LIMIT_SECONDS - 60,
+                       what=lambda: [files_with(broker, b"secret") for broker in brokers], pause=2)
             self.assertEqual([files_with(broker, b"secret") for broker in brokers], [[], [], []])
 
             quiet = brokers[0]

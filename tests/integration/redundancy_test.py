@@ -5,8 +5,7 @@ import contextlib
 import unittest
 
 from tests.integration.messages import Connection
-from tests.integration.runbooks_test import start_together
-from tests.support.harness import LocalCluster, ask, cli, is_ready, wait_until
+from tests.support.harness import LocalCluster, ask, cli, is_ready, start_together, wait_until
 
 
 def health(node):

@@ -9,11 +9,10 @@ import unittest
 
 from tests.integration.messages import Connection
 from tests.integration.restore_test import COMPACTED
-from tests.integration.runbooks_test import start_together
 from tests.integration.tiered import (
     FAST, consume, create, doctor, lose_disks, points, produce, restore, three_nodes, wait_for_backup,
 )
-from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, states, wait_until
+from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, start_together, states, wait_until
 
 LINES = [f"line-{number}" for number in range(10)]
 

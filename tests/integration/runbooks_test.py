@@ -12,7 +12,7 @@ import shutil
 import unittest
 
 from tests.integration.dynamic_quorum_test import AUTO_JOIN, FoundedAlone, controller_address, having, voters
-from tests.support.harness import LocalCluster, Node, ask, cli, free_port, is_ready, states, wait_until
+from tests.support.harness import LocalCluster, Node, ask, cli, free_port, is_ready, start_together, states, wait_until
 
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 RECORDS = [b"record %d" % number for number in range(300)]
@@ -20,11 +20,6 @@ RECORDS = [b"record %d" % number for number in range(300)]
 
 def is_healthy(target):
     return set(states(target).values()) == {"good"}
-
-
-def start_together(nodes):
-    for node, ready, ended in [(node, *node.spawn()) for node in nodes]:
-        assert ready.wait(60) and not ended.is_set(), "".join(node.lines[-20:])
 
 
 def move(node, port):

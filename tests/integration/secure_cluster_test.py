@@ -10,10 +10,9 @@ import signal
 import subprocess
 import tempfile
 import textwrap
-import time
 import unittest
 
-from tests.support.harness import OTTLA, run
+from tests.support.harness import OTTLA, run, wait_until
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/SECURITY.md"
 LIMIT_SECONDS = 60
@@ -57,10 +56,7 @@ class SecureCluster(unittest.TestCase):
         return "".join(path.read_text() for path in sorted(self.directory.glob("*.log")))
 
     def wait_for(self, condition):
-        deadline = time.monotonic() + LIMIT_SECONDS
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, self.logs())
-            time.sleep(0.05)
+        wait_until(condition, LIMIT_SECONDS, what=self.logs)
 
     def ottla(self, *words, port=9093, config="client.properties", stdin=b""):
         return run(

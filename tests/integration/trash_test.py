@@ -14,12 +14,11 @@ from unittest import mock
 from tests.integration.disk_full_test import small_disk
 from tests.integration.messages import Connection
 from tests.integration.restore_test import flip_a_bit
-from tests.integration.runbooks_test import start_together
 from tests.integration.tiered import (
     FAST, consume, create, lose_disks, orphans, produce, restore, wait_for_backup, wait_until_remote,
 )
 from tests.integration.wire import Wire, batch, record, seal
-from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, states, wait_until
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, start_together, states, wait_until
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs" / "RECOVERY.md"
 LINES = [f"{number:01000}" for number in range(2500)]

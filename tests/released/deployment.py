@@ -10,7 +10,7 @@ import time
 
 from tests.integration.messages import Connection, error_codes
 from tests.released import archive
-from tests.support.harness import OTTLA, START_LIMIT_SECONDS, Broker, free_port
+from tests.support.harness import OTTLA, Broker, free_port, start_together
 
 HOST = "127.0.0.1"
 TIMEOUT_SECONDS = 30
@@ -164,9 +164,7 @@ class Deployment(contextlib.ExitStack):
         return self
 
     def start(self):
-        for node, (ready, ended) in [(node, node.spawn()) for node in self.nodes]:
-            started = ready.wait(START_LIMIT_SECONDS) and not ended.is_set()
-            assert started, f"node {node.number} did not start:\n" + "".join(node.lines[-10:])
+        start_together(self.nodes)
 
     def stop(self):
         self.disconnect()

@@ -68,7 +68,7 @@ def is_in_sync(nodes, topic):
 
 def create_topic(nodes, topic):
     ask(nodes[:1], lambda wire: wire.create_topic(topic, PARTITIONS, replicas=len(nodes)))
-    suite.until(lambda: all(ask(nodes, lambda wire: wire.partitions(topic))), f"{topic} on every node")
+    harness.wait_until(lambda: all(ask(nodes, lambda wire: wire.partitions(topic))), what=f"{topic} on every node")
 
 
 class Scenario:
@@ -202,8 +202,7 @@ class Scenario:
     def crash_all(self):
         for node in self.nodes:
             node.kill()
-        for ready, ended in [node.spawn() for node in self.nodes]:
-            assert ready.wait(harness.START_LIMIT_SECONDS) and not ended.is_set(), "a node did not start"
+        harness.start_together(self.nodes)
         self.wait_in_sync()
 
     # The scenario.

@@ -13,6 +13,7 @@ import time
 
 from tests.suites.cluster import nodes
 from tests.suites.cluster.librdkafka import kafka
+from tests.support.harness import wait_until
 
 nodes.enter_own_network()
 
@@ -56,7 +57,7 @@ def main():
         try:
             for node in cluster.nodes:
                 goal = counts["transactions"] + 200
-                nodes.wait_for(lambda goal=goal: counts["transactions"] >= goal, "transactions end")
+                wait_until(lambda goal=goal: counts["transactions"] >= goal, what="transactions end")
                 node.stop()
                 node.start()
                 cluster.wait_in_sync("t")

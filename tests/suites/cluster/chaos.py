@@ -18,8 +18,8 @@ from tests.integration import load
 from tests.suites.cluster import faults
 from tests.suites.cluster.history import Anomaly, History
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import COUNT, KAFKA, Cluster, wait_for
-from tests.support.harness import run
+from tests.suites.cluster.nodes import COUNT, KAFKA, Cluster
+from tests.support.harness import run, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLASSES = HERE.parents[2] / "build/cluster-workload"
@@ -85,7 +85,7 @@ class Run:
         def holds():
             with self.lock:
                 return condition()
-        wait_for(holds, what, RECOVERY_LIMIT_SECONDS)
+        wait_until(holds, RECOVERY_LIMIT_SECONDS, what=what)
 
     def inflict(self, seconds):
         """Every kind of fault has its turn before one comes again."""

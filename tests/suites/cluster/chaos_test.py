@@ -8,8 +8,8 @@ import unittest
 from tests.integration import load
 from tests.integration.wire import batch
 from tests.suites.cluster import chaos, faults
-from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
-from tests.support.harness import run
+from tests.suites.cluster.nodes import COUNT, Cluster
+from tests.support.harness import run, wait_until
 
 CONNECT = """import socket, sys, time
 began = time.monotonic()
@@ -41,11 +41,12 @@ class Faults(unittest.TestCase):
         self.assertGreaterEqual(float(took.stdout), seconds)
 
     def test_a_stepped_clock_stamps_the_records(self):
-        before = wait_for(self.append_time, "a record is taken")
+        before = wait_until(self.append_time, what="a record is taken")
         self.node.clock.set(3000)
-        wait_for(lambda: (self.append_time() or 0) > before + 3000, "the node's clock is ahead")
+        wait_until(lambda: (self.append_time() or 0) > before + 3000, what="the node's clock is ahead")
 
     def test_a_full_disk_refuses_records(self):
-        wait_for(self.append_time, "a record is taken")
+        wait_until(self.append_time, what="a record is taken")
         with faults.fill_disk(*self.victim):
-            wait_for(lambda: self.wire.produce("probe", batch([b"more"]))[0] == load.KAFKA_STORAGE_ERROR, "a refusal")
+            wait_until(lambda: self.wire.produce("probe", batch([b"more"]))[0] == load.KAFKA_STORAGE_ERROR,
+                       what="a refusal")

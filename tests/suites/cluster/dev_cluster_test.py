@@ -10,8 +10,8 @@ import tempfile
 import types
 import unittest
 
-from tests.suites.cluster.nodes import ROOT, ip, wait_for
-from tests.support.harness import STOP_LIMIT_SECONDS, ask, cli, is_ready
+from tests.suites.cluster.nodes import ROOT, ip
+from tests.support.harness import STOP_LIMIT_SECONDS, ask, cli, is_ready, wait_until
 
 NODES = [types.SimpleNamespace(host="127.0.0.1", address=f"localhost:{9092 + index}", admin=9644 + index)
          for index in range(3)]
@@ -36,7 +36,7 @@ class DevCluster(unittest.TestCase):
         with open(folder / "log", "wb") as log:
             dev = subprocess.Popen([ROOT / "dev", "cluster"], cwd=folder, stdout=log, stderr=log, start_new_session=True)
         self.addCleanup(kill_group, dev)
-        wait_for(all_are_ready, "three nodes are ready")
+        wait_until(all_are_ready, what="three nodes are ready")
 
         cli(NODES[0], "topic", "create", "t")
         for row in ask(NODES[0], "topic", "describe", "t"):

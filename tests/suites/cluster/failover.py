@@ -11,7 +11,8 @@ import time
 
 from tests.integration.wire import Wire, batch
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import Cluster, Node, wait_for
+from tests.suites.cluster.nodes import Cluster, Node
+from tests.support.harness import wait_until
 
 MAX_TOPIC_PARTITIONS = 5000  # One request creates fewer than 10,000.
 WRITTEN = 6  # partitions; the others are idle, and need new leaders all the same
@@ -59,7 +60,7 @@ class PacedProducer(threading.Thread):
     def take_latencies(self):
         """Since the last call, once every partition has acknowledged a record that is sent after this one began."""
         now = time.monotonic()
-        wait_for(lambda: min(self.acknowledged) > now, "every partition takes records")
+        wait_until(lambda: min(self.acknowledged) > now, what="every partition takes records")
         taken, self.latencies = self.latencies, []
         return taken
 
@@ -125,7 +126,7 @@ def catch_up(mebibytes):
         cluster.create_topic("bulk", 1)
         node = cluster.nodes[-1]
         node.stop()
-        leader = wait_for(lambda: cluster.leader_of("bulk", 0), "a leader")
+        leader = wait_until(lambda: cluster.leader_of("bulk", 0), what="a leader")
         with contextlib.closing(leader.wire(60)) as wire:
             admin = kafka.admin.AdminClient({"bootstrap.servers": leader.address, "log_level": 0})
             replicas = [[other.number for other in cluster.others(node)]] * WRITTEN

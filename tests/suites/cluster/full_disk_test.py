@@ -6,9 +6,9 @@ import unittest
 
 from tests.integration import load
 from tests.suites.cluster import faults
-from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.nodes import COUNT, Cluster
 from tests.suites.cluster.writer import Writer
-from tests.support.harness import is_ready
+from tests.support.harness import is_ready, wait_until
 
 TOPIC = "full"
 ADMIN_PORT = 9644
@@ -32,7 +32,8 @@ def abandon(writer):
 class FullDisk(unittest.TestCase):
     def write(self, writers, count):
         goals = {writer: len(writer.offsets) + count for writer in writers}
-        wait_for(lambda: all(len(writer.offsets) >= goal for writer, goal in goals.items()), "records are taken", 25)
+        wait_until(lambda: all(len(writer.offsets) >= goal for writer, goal in goals.items()),
+                   25, what="records are taken")
 
     def fill(self, choose, led):
         """`led`: the writers use the partition that the node leads, or else the two that it follows."""
@@ -46,7 +47,7 @@ class FullDisk(unittest.TestCase):
                 writer.start()
                 self.addCleanup(abandon, writer)
             self.write(writers, 10)
-            wait_for(lambda: is_ready(node), "it is ready")
+            wait_until(lambda: is_ready(node), what="it is ready")
 
             began = time.monotonic()
             with faults.full_disk(node, left=1 << 20):
@@ -54,7 +55,7 @@ class FullDisk(unittest.TestCase):
                 self.assertFalse(is_ready(node))
                 self.assertTrue(all(map(is_ready, cluster.others(node))))
             cluster.wait_in_sync(TOPIC)
-            wait_for(lambda: is_ready(node), "it is ready again")
+            wait_until(lambda: is_ready(node), what="it is ready again")
             self.write(writers, 10)
 
             for writer in writers:

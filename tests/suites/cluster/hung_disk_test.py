@@ -8,8 +8,8 @@ import unittest
 from tests.suites.cluster import nodes
 from tests.suites.cluster.failover import WRITTEN, PacedProducer
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
-from tests.support.harness import is_ready, run
+from tests.suites.cluster.nodes import COUNT, Cluster
+from tests.support.harness import is_ready, run, wait_until
 
 TOPIC = "hung"
 # ottla.disk.timeout.ms and a little; far less than request.timeout.ms and replica.lag.time.max.ms.
@@ -53,7 +53,7 @@ def reads_on(consumer, producer):
             if not message.error() and float(message.value()) >= missing.get(message.partition(), 0):
                 missing.pop(message.partition(), None)
         return not missing
-    wait_for(has_all, "the consumer follows", LIMIT_SECONDS)
+    wait_until(has_all, LIMIT_SECONDS, what="the consumer follows")
 
 
 def goes_on_without(test, choose, kinds=(Node,) * COUNT):
@@ -68,9 +68,9 @@ def goes_on_without(test, choose, kinds=(Node,) * COUNT):
             with node.frozen():
                 longest = max(producer.take_latencies())
                 reads_on(consumer, producer)
-                wait_for(lambda: not is_ready(node), "it is not ready", LIMIT_SECONDS)
+                wait_until(lambda: not is_ready(node), LIMIT_SECONDS, what="it is not ready")
             cluster.wait_in_sync(TOPIC)
-            wait_for(lambda: is_ready(node), "it is ready again")
+            wait_until(lambda: is_ready(node), what="it is ready again")
         print(f"         longest wait {longest * 1000:.0f} ms", flush=True)
         test.assertLess(longest, LIMIT_SECONDS)
         test.assertEqual(sum("has not completed for" in line for line in node.lines), 1)

@@ -14,9 +14,9 @@ import unittest
 from tests.integration import load
 from tests.integration.wire import Wire
 from tests.suites.cluster import chaos, hung_disk_test, network_test
-from tests.suites.cluster.nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_for
+from tests.suites.cluster.nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address
 from tests.suites.cluster.writer import Writer
-from tests.support.harness import OTTLA, STOP_LIMIT_SECONDS, run
+from tests.support.harness import OTTLA, STOP_LIMIT_SECONDS, run, wait_until
 from tests.support.kafka import suite
 
 ELECTION_LIMIT_SECONDS = 30
@@ -150,10 +150,11 @@ class Brokers(unittest.TestCase):
             writer.start()
 
         def write_while(leads):
-            wait_for(lambda: (guest in [cluster.leader_of("shared", index) for index in range(COUNT)]) == leads,
-                     f"node {guest.number} leads: {leads}")
+            wait_until(lambda: (guest in [cluster.leader_of("shared", index) for index in range(COUNT)]) == leads,
+                       what=f"node {guest.number} leads: {leads}")
             goals = {writer: len(writer.offsets) + 10 for writer in writers}
-            wait_for(lambda: all(len(writer.offsets) > goal for writer, goal in goals.items()), "records are taken")
+            wait_until(lambda: all(len(writer.offsets) > goal for writer, goal in goals.items()),
+                       what="records are taken")
 
         write_while(leads=True)
         for end in (guest.kill, guest.stop):

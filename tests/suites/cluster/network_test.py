@@ -10,9 +10,9 @@ import unittest
 from tests.integration.wire import batch
 from tests.suites.cluster import faults, nodes
 from tests.suites.cluster.name_server import NameServer
-from tests.suites.cluster.nodes import CLIENT_PORT, CONTROLLER_PORT, COUNT, Cluster, address, ip, wait_for
+from tests.suites.cluster.nodes import CLIENT_PORT, CONTROLLER_PORT, COUNT, Cluster, address, ip
 from tests.suites.cluster.writer import Writer
-from tests.support.harness import run
+from tests.support.harness import run, wait_until
 
 PEER_PORT = 9094
 NAME_SERVERS = (address(101), address(102))
@@ -43,7 +43,7 @@ def write_to_all(cluster, topic):
         return leader and cluster.ask(lambda wire: wire.produce(topic, records, partition=partition)[0] == 0, [leader])
 
     for partition in cluster.ask(lambda wire: wire.partitions(topic)):
-        wait_for(lambda partition=partition: is_taken(partition), f"{topic}-{partition} takes a record", 20)
+        wait_until(lambda partition=partition: is_taken(partition), 20, what=f"{topic}-{partition} takes a record")
 
 
 def connections_for_ten_topics(cluster, counted):
@@ -230,4 +230,4 @@ class SessionTimeout(unittest.TestCase):
                 write_to_all(cluster, "t")
             self.assertEqual(fences(cluster), [])
             cluster.active_controller().kill()
-            wait_for(lambda: fences(cluster), "the dead broker is fenced", 10)
+            wait_until(lambda: fences(cluster), 10, what="the dead broker is fenced")

@@ -43,16 +43,6 @@ def ip(*words):
     run("ip", *words)
 
 
-def wait_for(condition, what, limit=60):
-    """The first true value of `condition()`."""
-    end = time.monotonic() + limit
-    while not (found := condition()):
-        if time.monotonic() > end:
-            raise AssertionError(f"not within {limit} s: {what}")
-        time.sleep(0.1)
-    return found
-
-
 class Node(Broker):
     START_LIMIT = 60
 

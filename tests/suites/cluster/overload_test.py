@@ -10,8 +10,9 @@ import urllib.request
 
 from tests.integration.wire import batch
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import COUNT, Cluster, Node, wait_for
+from tests.suites.cluster.nodes import COUNT, Cluster, Node
 from tests.suites.cluster.overload_clients import MIB, Bystander, LibrdkafkaProducers, RawProducers, SlowConsumers
+from tests.support.harness import wait_until
 
 TOPIC = "overload"
 ADMIN_PORT = 9644
@@ -57,7 +58,7 @@ def committed_records(wires):
 def throughput(producers, load, wires):
     """Bytes a second that are committed: with acks=1 a leader acknowledges more than that for a while."""
     producers.load.value = load
-    wait_for(lambda: producers.reached.value == load, "the earlier load has drained")
+    wait_until(lambda: producers.reached.value == load, what="the earlier load has drained")
     time.sleep(SETTLE_SECONDS)
     began, before = time.monotonic(), committed_records(wires)
     time.sleep(MEASURE_SECONDS)
@@ -133,7 +134,7 @@ class Overload(unittest.TestCase):
             self.assertGreater(leader.metric('ottla_limit_reached_total{limit="open_files"}'), 0)
             self.assertEqual(inside.produce(TOPIC, batch([b"second"]))[0], 0)
             follower.start()
-            wait_for(lambda: len(inside.partitions(TOPIC)[0][2]) == COUNT, "the follower is in sync", 20)
+            wait_until(lambda: len(inside.partitions(TOPIC)[0][2]) == COUNT, 20, what="the follower is in sync")
             self.assertEqual([line for line in leader.lines if "Too many open files" in line], [])
 
     def test_few_connections_with_large_requests_to_one_partition(self):

@@ -6,10 +6,10 @@ import time
 import unittest
 
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.nodes import COUNT, Cluster
 from tests.suites.cluster.share_test import CLIENTS, SmallNode
 from tests.suites.cluster.share_workload import LETTERS, TIMEOUT_SECONDS, Group, read_topic
-from tests.support.harness import OTTLA, run
+from tests.support.harness import OTTLA, run, wait_until
 
 BACKOFF, DELAY = 2, 6
 # By the last digit of a number. Workers release those with a 7 once, so the next of their key expires.
@@ -47,10 +47,10 @@ class Queues(unittest.TestCase):
         )
 
         def wait_until_all_have(values):
-            wait_for(
+            wait_until(
                 lambda: all(value in group.arrivals for group in groups for value in values),
-                "delivery",
                 TIMEOUT_SECONDS,
+                what="delivery",
             )
 
         producer.produce("jobs", "1000")
@@ -80,11 +80,11 @@ class Queues(unittest.TestCase):
                 for key in KEYS:
                     order = [first[digit] for digit in key if digit != EXPIRING]
                     self.assertEqual(order, sorted(order))
-        wait_for(
+        wait_until(
             lambda: (
                 len({line.split(",ottla-")[0] for line in read_topic(cluster, LETTERS, "%h") if "=expired," in line})
                 == len(groups) * len(tens)
             ),
-            "dead letters",
             TIMEOUT_SECONDS,
+            what="dead letters",
         )

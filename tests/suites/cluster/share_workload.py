@@ -20,8 +20,8 @@ import time
 from tests.integration.messages import Connection, error_codes
 from tests.suites.cluster import chaos
 from tests.suites.cluster.librdkafka import kafka
-from tests.suites.cluster.nodes import ROOT, wait_for
-from tests.support.harness import run
+from tests.suites.cluster.nodes import ROOT
+from tests.support.harness import run, wait_until
 
 PARTITIONS, LETTERS, DELIVERY_LIMIT = 6, "dlq.numbers", 5
 # A consumer may have fetched a record ahead from a leader that then died.
@@ -49,7 +49,7 @@ def call(cluster, api, version, fields):
                     return response
         return None
 
-    return wait_for(attempt, f"{api} succeeds", TIMEOUT_SECONDS)
+    return wait_until(attempt, TIMEOUT_SECONDS, what=f"{api} succeeds")
 
 
 def read_topic(cluster, topic, line_format="%s", count=None):
@@ -168,13 +168,14 @@ class ShareWorkload:
     def wait_until_handled(self):
         values = set(self.produced)
         for group in self.groups:
-            wait_for(lambda g=group: g.problems or values <= g.handled, f"{group.name} gets all", TIMEOUT_SECONDS)
+            wait_until(lambda g=group: g.problems or values <= g.handled,
+                       TIMEOUT_SECONDS, what=f"{group.name} gets all")
             assert not group.problems, f"{group.name}: {group.problems[:5]}"
 
     def make_progress(self):
         """Until every group has handled new records of every partition, and all before them."""
         goal = len(self.produced) + 8 * PARTITIONS
-        wait_for(lambda: len(self.produced) >= goal, "the producer goes on", TIMEOUT_SECONDS)
+        wait_until(lambda: len(self.produced) >= goal, TIMEOUT_SECONDS, what="the producer goes on")
         self.wait_until_handled()
 
     def lags(self, group):
@@ -187,7 +188,8 @@ class ShareWorkload:
         self.producer.join()
         assert not self.failed, self.failed
         for group in self.groups:
-            wait_for(lambda g=group: self.lags(g) == [0] * PARTITIONS, f"{group.name} has no lag", TIMEOUT_SECONDS)
+            wait_until(lambda g=group: self.lags(g) == [0] * PARTITIONS,
+                       TIMEOUT_SECONDS, what=f"{group.name} has no lag")
             assert len(group.confirmed) > len(self.produced) / 2, f"{group.name}: few acceptances were confirmed"
         self.wait_until_handled()
         if self.dead_letters:

@@ -10,7 +10,8 @@ import unittest
 
 from tests.integration.wire import batch, text
 from tests.suites.cluster.mixed_test import KafkaNode, under_node_1
-from tests.suites.cluster.nodes import CONTROLLER_PORT, Cluster, Node, address, wait_for
+from tests.suites.cluster.nodes import CONTROLLER_PORT, Cluster, Node, address
+from tests.support.harness import wait_until
 
 ALTER_PARTITION = 56
 PROXY_PORT = 19093
@@ -123,7 +124,7 @@ class LateAlterPartition(unittest.TestCase):
             self.addCleanup(wire.close)
             for topic, replicas in (("alone", [2, 3]), ("with-another", [2, 3, 1])):
                 with self.subTest(topic):
-                    wait_for(lambda: live_brokers(wire) == 3, "three brokers")
+                    wait_until(lambda: live_brokers(wire) == 3, what="three brokers")
                     create_on(wire, topic, replicas)
                     cluster.wait_in_sync(topic)
                     self.send_late(proxy, wire, topic, leader, follower)
@@ -135,13 +136,13 @@ class LateAlterPartition(unittest.TestCase):
 
         def fence():
             follower.pause()
-            wait_for(lambda: live_brokers(wire) == 2 and 3 not in isr(), "the follower is fenced")
+            wait_until(lambda: live_brokers(wire) == 2 and 3 not in isr(), what="the follower is fenced")
 
         fence()
         proxy.retries_pass.clear()
         proxy.kept, proxy.armed = None, True
         follower.resume()
-        wait_for(lambda: proxy.kept, "the leader proposes the follower")
+        wait_until(lambda: proxy.kept, what="the leader proposes the follower")
         fence()
         proxy.retries_pass.set()
         self.assertEqual(wire.produce(topic, batch([b"a dead follower stalls nothing"]))[0], 0)
@@ -149,14 +150,14 @@ class LateAlterPartition(unittest.TestCase):
         for _ in range(100):
             self.assertEqual(wire.produce(topic, batch([b"acknowledged"]))[0], 0)
         follower.resume()
-        wait_for(lambda: live_brokers(wire) == 3, "the follower is unfenced")
+        wait_until(lambda: live_brokers(wire) == 3, what="the follower is unfenced")
         proxy.deliver_kept()
         # The leader has seen the controller's decision once it has seen a later one.
         create_on(wire, f"after-{topic}", [2])
-        wait_for(lambda: wire.partitions(f"after-{topic}"), "the leader has the metadata")
+        wait_until(lambda: wire.partitions(f"after-{topic}"), what="the leader has the metadata")
         self.assertNotIn(3, isr(), "it lacks 100 acknowledged records")
         leader.talk_to(follower)
-        wait_for(lambda: 3 in isr(), "the follower has caught up")
+        wait_until(lambda: 3 in isr(), what="the follower has caught up")
 
     def test_under_a_controller_of_ottla(self):
         self.adds_no_follower(Node)
@@ -189,7 +190,7 @@ class PausedLeader(unittest.TestCase):
             node.pause()
             for _ in range(self.QUEUED):
                 wire.send_produce("t", batch([value]), 1, partition)
-            wait_for(new_leader, "another node leads")
+            wait_until(new_leader, what="another node leads")
             node.resume()
             acknowledged = sum(wire.receive_produce()[0] == 0 for _ in range(self.QUEUED))
         cluster.wait_in_sync("t")

@@ -15,8 +15,9 @@ from tests.integration import load
 from tests.suites.cluster import chaos
 from tests.suites.cluster.leader_changes import LeaderChanges
 from tests.suites.cluster.mixed_test import ReplacedNode
-from tests.suites.cluster.nodes import COUNT, Cluster, wait_for
+from tests.suites.cluster.nodes import COUNT, Cluster
 from tests.suites.cluster.share_workload import ShareWorkload, call, dead_letter_reads, read_topic, records_named
+from tests.support.harness import wait_until
 
 # The source, the group and sink, and the number of keys of tests/suites/clients/java-apps' Counter.
 SOURCE, COUNTS, KEYS = "numbers", "count-streams", 7
@@ -66,7 +67,7 @@ class StockSwap(unittest.TestCase):
             read_topic(cluster, COUNTS, count=len(workload.produced))
             self.assertIsNone(application.poll(), "the Streams application has failed")
             for group in workload.groups:
-                wait_for(lambda g=group: min(workload.lags(g)) >= 0, "the group coordinator knows the lag")
+                wait_until(lambda g=group: min(workload.lags(g)) >= 0, what="the group coordinator knows the lag")
             seen.update(parties(cluster, workload))
 
         workload.make_progress()

@@ -5,8 +5,9 @@ import pathlib
 import re
 import unittest
 
-from tests.suites.cluster.nodes import COUNT, Cluster, Node, wait_for
+from tests.suites.cluster.nodes import COUNT, Cluster, Node
 from tests.suites.cluster.writer import Writer
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 
 
@@ -51,13 +52,13 @@ class Tools(unittest.TestCase):
         self.cluster.wait_in_sync("t")
         writer = Writer(self.cluster, "t", 0, pace=0.05)
         writer.start()
-        wait_for(lambda: self.holders() == {1, 2}, "both replicas have records")
+        wait_until(lambda: self.holders() == {1, 2}, what="both replicas have records")
         self.reassign([3, 1], "--execute", "--throttle", 1_000_000)
-        wait_for(lambda: "is completed" in self.reassign([3, 1], "--verify"), "the reassignment ends")
-        wait_for(lambda: self.holders() == {1, 3}, "the log has moved")
+        wait_until(lambda: "is completed" in self.reassign([3, 1], "--verify"), what="the reassignment ends")
+        wait_until(lambda: self.holders() == {1, 3}, what="the log has moved")
         self.assertEqual(self.cluster.leader_of("t", 0).number, 1)
         self.tool("LeaderElectionCommand", "--election-type", "preferred", "--topic", "t", "--partition", 0)
-        wait_for(lambda: self.cluster.leader_of("t", 0).number == 3, "the preferred replica leads")
+        wait_until(lambda: self.cluster.leader_of("t", 0).number == 3, what="the preferred replica leads")
         writer.finish()
         writer.check()
 
@@ -69,7 +70,7 @@ class Tools(unittest.TestCase):
         self.reassign([other.number], "--execute")
         self.assertIn(f"adding: {other.number}", self.tool("reassign.ReassignPartitionsCommand", "--list"))
         self.reassign([other.number], "--cancel", "--preserve-throttles")
-        wait_for(lambda: self.replicas() == [self.asked.number], "the old replicas are back")
+        wait_until(lambda: self.replicas() == [self.asked.number], what="the old replicas are back")
 
     def test_the_quorum_becomes_dynamic_and_a_controller_is_removed_and_added(self):
         self.assertEqual(set(self.voters()), {1, 2, 3})
@@ -77,15 +78,15 @@ class Tools(unittest.TestCase):
         self.assertEqual(sorted(roles), ["Follower", "Follower", "Leader"])
         self.tool("FeatureCommand", "upgrade", "--feature", "kraft.version=1")
         for feature in ("kraft.version", "eligible.leader.replicas.version"):
-            wait_for(lambda: re.search(rf"{feature}\s.*FinalizedVersionLevel: 1\s", self.tool("FeatureCommand", "describe")),
-                     f"{feature} is finalized")
+            wait_until(lambda: re.search(rf"{feature}\s.*FinalizedVersionLevel: 1\s", self.tool("FeatureCommand", "describe")),
+                       what=f"{feature} is finalized")
         node = self.cluster.active_controller()
         self.tool("MetadataQuorumCommand", "remove-controller", "--controller-id", node.number,
                   "--controller-directory-id", self.voters()[node.number]["directoryId"])
         self.assertEqual(set(self.voters()), {1, 2, 3} - {node.number})
-        wait_for(lambda: re.search(rf"^{node.number}\s+\S+\s+\d+\s+0\s.*Observer",
-                                   self.tool("MetadataQuorumCommand", "describe", "--replication"), re.M),
-                 "the removed controller follows the next leader")
+        wait_until(lambda: re.search(rf"^{node.number}\s+\S+\s+\d+\s+0\s.*Observer",
+                                     self.tool("MetadataQuorumCommand", "describe", "--replication"), re.M),
+                   what="the removed controller follows the next leader")
         settings = self.file("".join(f"{name}={value}\n" for name, value in node.settings().items()))
         self.tool("MetadataQuorumCommand", "--command-config", settings, "add-controller")
         self.assertEqual(set(self.voters()), {1, 2, 3})
@@ -100,4 +101,5 @@ class Tools(unittest.TestCase):
                                       ",".join(map(str, folder.glob(pattern))))
                     self.assertNotRegex(told, "isvalid: false|Error|Exception")
                     return told
-                wait_for(lambda: dump().count('"type":"PARTITION_RECORD"') >= 20, f"the topic is in {folder}/{pattern}")
+                wait_until(lambda: dump().count('"type":"PARTITION_RECORD"') >= 20,
+                           what=f"the topic is in {folder}/{pattern}")

@@ -6,7 +6,7 @@ import time
 
 from tests.integration import load
 from tests.integration.wire import batch
-from tests.suites.cluster.nodes import wait_for
+from tests.support.harness import wait_until
 
 LEADER_NOT_AVAILABLE = 5
 PATIENCE_SECONDS = 1.0
@@ -90,8 +90,8 @@ class Writer(threading.Thread):
         """Everything acknowledged is there, once, at its offset, in order; nothing else is."""
         node = self.cluster.leader_of(self.topic, self.partition)
         with contextlib.closing(node.wire(10)) as wire:
-            wait_for(lambda: wire.list_offset(self.topic, self.partition, -1)[0] != LEADER_NOT_AVAILABLE,
-                     "a new leader knows how far the partition is committed (KIP-207)")
+            wait_until(lambda: wire.list_offset(self.topic, self.partition, -1)[0] != LEADER_NOT_AVAILABLE,
+                       what="a new leader knows how far the partition is committed (KIP-207)")
             end, at, found = wire.end_offset(self.topic, self.partition), 0, []
             while at < end:
                 error, _, data = wire.fetch(self.topic, self.partition, at, wait=100)

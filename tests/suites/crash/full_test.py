@@ -8,7 +8,7 @@ import unittest
 
 import disks
 from tests.integration import load
-from tests.support.harness import Broker, cli
+from tests.support.harness import Broker, cli, wait_until
 
 SIZE, RESERVE = 128 * disks.MEBIBYTE, 12 * disks.MEBIBYTE
 SETTINGS = (f"ottla.disk.reserve.bytes={RESERVE}", "ottla.shards=2")
@@ -23,17 +23,12 @@ class DiskFull(unittest.TestCase):
     def setUp(self):
         self.chance = random.Random(load.SEED)
 
-    def wait_until(self, holds, what):
-        limit = time.monotonic() + LIMIT_SECONDS
-        while not holds():
-            self.assertLess(time.monotonic(), limit, what)
-            time.sleep(0.01)
-
     def fill(self, broker, work):
         """Until every writer is refused; some may be refused earlier than others."""
         before = len(broker.lines)
         work.start()
-        self.wait_until(lambda: any("rejects writes" in line for line in broker.lines[before:]), "it never fills up")
+        wait_until(lambda: any("rejects writes" in line for line in broker.lines[before:]),
+                   LIMIT_SECONDS, what="it fills up", pause=0.01)
         writers = [one for one in work.actors if isinstance(one, load.Writer)]
         def written():
             return [len(one.ledger.acknowledged) for one in writers]
@@ -42,7 +37,7 @@ class DiskFull(unittest.TestCase):
             if written() != last[0]:
                 last[:] = [written(), time.monotonic()]
             return time.monotonic() - last[1] > 0.5
-        self.wait_until(is_quiet, "it goes on taking records")
+        wait_until(is_quiet, LIMIT_SECONDS, what="it stops taking records", pause=0.01)
         about = os.statvfs(broker.directory)
         # The journal's own small files and the metadata log live on it.
         self.assertGreater(about.f_bavail * about.f_frsize, RESERVE // 16, "the reserve is gone")

@@ -11,7 +11,7 @@ import unittest
 
 import disks
 from tests.integration import load
-from tests.support.harness import Broker, cli
+from tests.support.harness import Broker, cli, wait_until
 
 ROUNDS = 8
 DISK_BYTES = 2048 * disks.MEBIBYTE
@@ -139,10 +139,8 @@ class Several(unittest.TestCase):
         self.assertTrue(0 < len(there) < 8, f"{there} of 8 partitions are in one of two directories")
         before = len(broker.lines)
         disk.cut_off()
-        limit = time.monotonic() + END_LIMIT_SECONDS
-        while not any("offline" in line and failing in line for line in broker.lines[before:]):
-            self.assertLess(time.monotonic(), limit, "no line of its log says that the directory is offline")
-            time.sleep(0.01)
+        wait_until(lambda: any("offline" in line and failing in line for line in broker.lines[before:]),
+                   END_LIMIT_SECONDS, what="a line of its log says that the directory is offline", pause=0.01)
         here = [one for one in work.actors if isinstance(one, load.Writer) and one.ledger.name not in there]
         for writer in here:
             writer.enough.clear()

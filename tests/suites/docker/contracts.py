@@ -8,9 +8,9 @@ import tempfile
 import unittest
 
 from tests.suites.docker.engine import (
-    IMAGE, container, inspect, logs, ottla, published, run, variables, wait_healthy, wait_ready, wait_until,
-    warnings_in,
+    IMAGE, container, inspect, logs, ottla, published, run, variables, wait_healthy, wait_ready, warnings_in,
 )
+from tests.support.harness import wait_until
 
 PORT = ("-p", "127.0.0.1::9092")
 
@@ -85,7 +85,7 @@ class OneNode(unittest.TestCase):
             for _ in range(5):
                 run("docker", "exec", name, "sh", "-c", "true & exec true")
             states = ["docker", "exec", name, "sh", "-c", "cat /proc/[0-9]*/status | grep ^State"]
-            wait_until(lambda: "zombie" not in run(*states).stdout, lambda: run(*states).stdout, timeout=10)
+            wait_until(lambda: "zombie" not in run(*states).stdout, 10, what=lambda: run(*states).stdout)
 
     def test_zookeeper_mode_is_one_node_or_refused(self):
         words = variables(KAFKA_ZOOKEEPER_CONNECT="zookeeper:2181", KAFKA_BROKER_ID=7)

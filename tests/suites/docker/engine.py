@@ -15,13 +15,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import uuid
 from unittest import mock
 
 from tests.suites.docker import generations
 from tests.suites.docker.mock_registry import MockRegistry
+from tests.support.harness import wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -79,22 +79,13 @@ def warnings_in(log):
     return re.findall(r"(?m)\dZ W (.*)$", log)
 
 
-def wait_until(condition, describe, timeout=90):
-    """Returns the first true value of `condition`."""
-    deadline = time.monotonic() + timeout
-    while not (value := condition()):
-        assert time.monotonic() < deadline, f"after {timeout} s: {describe()}"
-        time.sleep(0.05)
-    return value
-
-
 def wait_healthy(*names):
     def is_healthy(name):
         state = inspect(name)["State"]
         assert state["Status"] != "exited", f"it exited with {state['ExitCode']}:\n{logs(name)}"
         return state["Health"]["Status"] == "healthy"
 
-    wait_until(lambda: all(map(is_healthy, names)), lambda: "not healthy:\n" + "".join(map(logs, names)))
+    wait_until(lambda: all(map(is_healthy, names)), 90, what=lambda: "not healthy:\n" + "".join(map(logs, names)))
 
 
 def wait_ready(name):
@@ -106,7 +97,7 @@ def wait_ready(name):
         assert is_running, f"it exited:\n{text}"
         return "Kafka Server started" in text.rpartition("stopping")[2] and text
 
-    return wait_until(ready_log, lambda: logs(name))
+    return wait_until(ready_log, 90, what=lambda: logs(name))
 
 
 def variables(**values):

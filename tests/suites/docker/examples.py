@@ -13,8 +13,9 @@ import urllib.error
 import urllib.request
 
 from tests.suites.docker.engine import (
-    IMAGE, PREFIX, ROOT, Project, container, inspect, ottla, run, wait_healthy, wait_until, warnings_in,
+    IMAGE, PREFIX, ROOT, Project, container, inspect, ottla, run, wait_healthy, warnings_in,
 )
+from tests.support.harness import wait_until
 
 NODES = ["ottla-1", "ottla-2", "ottla-3"]
 ALL_NODES = "ottla-1:19092,ottla-2:19092,ottla-3:19092"
@@ -103,7 +104,7 @@ class ThreeNodes(unittest.TestCase):
             with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=5) as response:
                 return len(json.load(response)["data"]["result"])
 
-        wait_until(lambda: nodes_up() == 3, lambda: monitored("logs", "prometheus").stdout)
+        wait_until(lambda: nodes_up() == 3, 90, what=lambda: monitored("logs", "prometheus").stdout)
 
 
 class Tiered(unittest.TestCase):
@@ -119,7 +120,7 @@ class Tiered(unittest.TestCase):
         def backup():
             return project("exec", "-T", NODES[0], "ottla", "restore", "--dry-run", check=False)
 
-        wait_until(lambda: "segments" in backup().stdout, backup)
+        wait_until(lambda: "segments" in backup().stdout, 90, what=backup)
         mounts = [mount for name in project.containers().values() for mount in inspect(name)["Mounts"]]
         project("down")
         run("docker", "volume", "rm", *(one["Name"] for one in mounts if not one["Name"].endswith("_remote")))

@@ -12,8 +12,9 @@ from unittest import mock
 
 import yaml
 from tests.suites.docker.engine import (
-    IMAGE, REGISTRY, ROOT, container, copy_checkout, inspect, ottla, run, wait_healthy, wait_until,
+    IMAGE, REGISTRY, ROOT, container, copy_checkout, inspect, ottla, run, wait_healthy,
 )
+from tests.support.harness import wait_until
 
 BUILT = "ottla:latest"
 THREE = ["ottla-1", "ottla-2", "ottla-3"]
@@ -105,9 +106,9 @@ class WithoutAnImage(Checkout):
             options = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output, "start_new_session": True}
             with subprocess.Popen(["bash", "-c", command], cwd=self.folder, **options) as up:
                 try:
-                    wait_until(lambda: up.poll() is not None or len(containers()) == 3, log.read_text, timeout=3600)
+                    wait_until(lambda: up.poll() is not None or len(containers()) == 3, 3600, what=log.read_text)
                     self.assertIsNone(up.poll(), log.read_text())
-                    wait_until(lambda: len(run("docker", "ps", "-q").stdout.split()) == 3, log.read_text)
+                    wait_until(lambda: len(run("docker", "ps", "-q").stdout.split()) == 3, 90, what=log.read_text)
                     self.assert_serves("docker/compose.yaml")
                     ottla("cluster", "health")
                 finally:

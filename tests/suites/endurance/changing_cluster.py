@@ -11,7 +11,7 @@ import tempfile
 
 from limited_cluster import wait_for
 from tests.integration.registry_client import Http
-from tests.support.harness import OTTLA, START_LIMIT_SECONDS, Broker, cli, free_port
+from tests.support.harness import OTTLA, Broker, cli, free_port, start_together
 
 SETTINGS = {
     "cluster.id": "4L6g3nShT-eMCtK--X86sw",
@@ -108,8 +108,7 @@ class ChangingCluster:
         shutil.rmtree(node.directory)
 
     def start_all(self):
-        for node, ready, ended in [(node, *node.spawn()) for node in self.nodes]:
-            assert ready.wait(START_LIMIT_SECONDS) and not ended.is_set(), f"node {node.number} did not start"
+        start_together(self.nodes)
 
     def stop_all(self):
         for node in self.nodes:

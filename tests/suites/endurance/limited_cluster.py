@@ -6,13 +6,12 @@ import contextlib
 import pathlib
 import re
 import tempfile
-import time
 import urllib.request
 
 from tests.integration.control_group import Group
 from tests.integration.messages import APIS, Connection
 from tests.integration.registry_client import with_listeners
-from tests.support.harness import LocalCluster, free_port, run
+from tests.support.harness import LocalCluster, free_port, run, wait_until
 
 MEMORY_BYTES, DESCRIPTORS, THREADS = 1 << 30, 4096, 48
 TOMBSTONE_SECONDS = 8
@@ -51,11 +50,8 @@ SANITIZED_SETTINGS = {
 
 
 def wait_for(condition, what, seconds=180):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.25)
-    return result
+    """With a limit and a pause for nodes that are under load."""
+    return wait_until(condition, seconds, what=what, pause=0.25)
 
 
 def metrics(node):

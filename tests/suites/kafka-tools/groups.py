@@ -2,6 +2,7 @@
 """Kafka's tools for groups, and groups in a directory that changes hands: what a consumer has read under one program
 it does not read again under the other."""
 import classic
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 
 GROUPS = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
@@ -72,7 +73,7 @@ def run(checks):
         broker.stop()
         with checks.check("under Apache Kafka the group goes on where it was"):
             with suite.ApacheKafka(*SETTINGS, directory=broker.directory) as kafka:
-                suite.until(lambda: "tools" in groups(kafka, "--list", check=False), "the group under Apache Kafka")
+                wait_until(lambda: "tools" in groups(kafka, "--list", check=False), what="the group under Apache Kafka")
                 suite.equal(RECORDS, sum(at for at, _ in offsets(kafka).values()), "committed offsets")
                 write(kafka, RECORDS)
                 suite.equal(list(range(RECORDS, 2 * RECORDS)), consume(kafka), "records")

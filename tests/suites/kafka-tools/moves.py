@@ -16,6 +16,7 @@ import tempfile
 import time
 
 import classic
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
@@ -171,7 +172,8 @@ def begun_by_kafka(checks, directory):
     with checks.check("a move that Apache Kafka was stopped in is finished by the broker under test"):
         equal(1, len(left), f"copies that Apache Kafka left ({left})")
         with both(suite.target().__class__, directory) as broker:
-            suite.until(lambda: len(where(broker, "begun")) == 2, "the copy, which Kafka's throttle still holds")
+            wait_until(lambda: len(where(broker, "begun")) == 2,
+                       what="the copy, which Kafka's throttle still holds", pause=0.05)
             throttle(broker, None)
             wait_for_move(broker, "begun", target)
             equal([], copies(broker), "copies that are left")
@@ -204,7 +206,7 @@ def killed_in_its_middle(checks, directory):
     broker.start()
     before = where(broker, "large")[0][0]
     with asking(broker, "large", "0", other_than(broker, "large")) as process:
-        suite.until(lambda: copies(broker), "a copy")
+        wait_until(lambda: copies(broker), what="a copy", pause=0.05)
         broker.kill()
         process.kill()
     with checks.check("after kill -9 in a move and `ottla storage close` Apache Kafka has every record"):

@@ -60,7 +60,7 @@ def migration(checks):
             kafka.stop()
             kafka.overrides = []
             kafka.start()
-            suite.until(lambda: not problems(), "a cluster without problems")
+            harness.wait_until(lambda: not problems(), what="a cluster without problems")
         with checks.check("`ottla migrate check` warns that alerts on Kafka's metrics will go silent"):
             rows = json.loads(harness.cli(kafka, "migrate", "check", "--output", "json").stdout)
             found = [row for row in rows if row["check"] == "monitoring"]

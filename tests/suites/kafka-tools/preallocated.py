@@ -6,6 +6,7 @@ import tempfile
 import dump
 from tests.integration import load
 from tests.integration.wire import Wire
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
@@ -78,7 +79,7 @@ def reserves(broker, directory):
     while logs(broker)[-1] == before:
         directory.write(broker)
     directory.write(broker)
-    suite.until(lambda: logs(broker)[-1].stat().st_size == SEGMENT_BYTES, "the new segment is reserved")
+    wait_until(lambda: logs(broker)[-1].stat().st_size == SEGMENT_BYTES, what="the new segment is reserved")
 
 
 def run(checks):

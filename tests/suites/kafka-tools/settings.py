@@ -7,6 +7,7 @@ import time
 
 import classic
 from tests.integration.wire import Wire, batch
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
@@ -51,7 +52,7 @@ def retention_has_looked(wire):
     """Old records of a topic that keeps its own only for a second are gone."""
     write_old(wire, "short", 100)
     end = wire.end_offset("short")
-    suite.until(lambda: wire.list_offset("short", 0, -2)[1] == end, "retention of another topic")
+    wait_until(lambda: wire.list_offset("short", 0, -2)[1] == end, what="retention of another topic")
 
 
 def offsets(wire):

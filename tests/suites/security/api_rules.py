@@ -14,6 +14,7 @@ import either
 from api_requests import CONSUMERS, GROUP, TOPIC, TRANSACTION
 from either import Client
 from tests.integration.messages import SCHEMA
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
@@ -93,7 +94,7 @@ def assigned(client, group, **subscription):
         beat["member_epoch"] = answer["member_epoch"]
         topics.extend(value for path, value in leaves(answer) if path.endswith("topic_id"))
         return topics
-    suite.until(has_topics, "an assignment")
+    wait_until(has_topics, what="an assignment")
     return topics
 
 

@@ -170,8 +170,8 @@ def run_topic(checks):
         def wait_for(**fields):
             """The log up to such a line, or further."""
             reads = []
-            suite.until(lambda: reads.append(read()) or matching(reads[-1].splitlines(), **fields),
-                        f"a line with {fields}")
+            harness.wait_until(lambda: reads.append(read()) or matching(reads[-1].splitlines(), **fields),
+                               what=f"a line with {fields}")
             return reads[-1]
 
         def limit_messages(size):
@@ -188,7 +188,7 @@ def run_topic(checks):
             limit_messages(1)
             client, topics = Client(broker.port), [dict(name=f"t{number}") for number in range(5000)]
             client.ask("Metadata", 12, topics=topics, allow_auto_topic_creation=False)
-            suite.until(lambda: any("cannot write audit log" in line for line in broker.lines), "a warning")
+            harness.wait_until(lambda: any("cannot write audit log" in line for line in broker.lines), what="a warning")
             equal(0, client.produce("stop", RECORD)[0], "Produce")
             broker.restart("stop")
             limit_messages(1_000_000)

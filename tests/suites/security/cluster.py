@@ -52,12 +52,9 @@ def cluster(folder, settings):
     ports = [(first, first + 1) for first in (harness.free_port(following=1) for _ in range(3))]
     nodes = [Node(number, ports, folder, settings) for number in (1, 2, 3)]
     with contextlib.ExitStack() as running:
-        started = []
         for node in nodes:
             running.push(node.__exit__)
-            started.append(node.spawn())
-        for node, (ready, ended) in zip(nodes, started):
-            assert ready.wait(60) and not ended.is_set(), f"node {node.port} did not start"
+        harness.start_together(nodes)
         yield nodes
 
 

@@ -118,9 +118,6 @@ class Node(harness.Broker):
     def wait_ready(self, ready, ended):
         assert ready.wait(START_LIMIT_SECONDS) and not ended.is_set(), f"node {self.number} did not start"
 
-    def start(self):
-        self.wait_ready(*self.spawn())
-
     def stop(self):
         self.process.terminate()
         code = self.process.wait(START_LIMIT_SECONDS)
@@ -143,6 +140,5 @@ def started(nodes):
     with contextlib.ExitStack() as running:
         for node in nodes:
             running.push(node.__exit__)
-        for node, events in [(node, node.spawn()) for node in nodes]:
-            node.wait_ready(*events)
+        harness.start_together(nodes)
         yield nodes

@@ -118,13 +118,13 @@ def check_waiting(checks, certificates, signer):
             site.is_open.set()
             equal(b"\0\0", wire.receive()[4:6], "error of the handshake")
             equal((0, "", b""), wire.authenticate(f"n,,\1auth=Bearer {signer.sign()}\1\1".encode()), "login")
-            suite.until(lambda: broker.readiness() == "ready\n", "readiness")
+            harness.wait_until(lambda: broker.readiness() == "ready\n", what="readiness")
             sasl_wire.wait_for_line(broker, "status 503")
     with checks.check("an issuer that hangs does not hold up a stop"), Site(signer.keys) as site:
         site.is_open.clear()
         with Broker(certificates, f"{site.url}/keys") as broker, Wire(broker.ports["SASL_PLAINTEXT"]) as wire:
             wire.socket.sendall(sasl_wire.handshake("OAUTHBEARER"))
-            suite.until(lambda: site.seen, "the request")
+            harness.wait_until(lambda: site.seen, what="the request")
             assert sasl_wire.seconds_of(broker.stop) < 10
             equal(None, wire.receive(), "response")
 

@@ -191,16 +191,17 @@ def check_cluster(checks, realm, certificates):
             ottla(door, "topic", "create", "t", "--partitions", "3", "--replication-factor", "3")
             ottla(door, "produce", "t", stdin=b"before\n")
             logins = realm.logins_of(node)
-            suite.until(lambda: realm.logins_of(node) >= logins + 4, "new tickets")
+            harness.wait_until(lambda: realm.logins_of(node) >= logins + 4, what="new tickets")
         with checks.check("a node that waits for the KDC goes on answering, and says so"), sasl_wire.paused(realm.kdc):
-            suite.until(lambda: any("KDC: no response" in line for one in nodes for line in one.lines), "a warning")
+            harness.wait_until(lambda: any("KDC: no response" in line for one in nodes for line in one.lines),
+                               what="a warning")
             for one in nodes:
                 subprocess.run(["openssl", "s_client", "-connect", one.address], input=b"", capture_output=True,
                                timeout=10, check=True)
         with checks.check("with the KDC back, they lose a node and no record"):
             # Sessions expired meanwhile, so brokers were fenced.
-            suite.until(lambda: len(re.findall(r"Isr: \d,\d,\d", ottla(door, "--describe", name="kafka-topics"))) == 3,
-                        "all replicas in sync")
+            harness.wait_until(lambda: len(re.findall(r"Isr: \d,\d,\d", ottla(door, "--describe", name="kafka-topics"))) == 3,
+                               what="all replicas in sync")
             nodes[0].kill()
             ottla(door, "produce", "t", stdin=b"after\n")
             read = ottla(door, "consume", "t", "--from-beginning", "--max-messages", "2")

@@ -13,6 +13,7 @@ import either
 from doors import TOPICS
 from either import ADMIN, NODE
 from rules import ACLS
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 from world import Certificates, Door
@@ -68,14 +69,14 @@ def wait_for_writes(door, topic):
         if len(now := ends()) == PARTITIONS and min(now) >= 0:
             seen.append(now)
         return seen and all(last > first for first, last in zip(seen[0], seen[-1]))
-    suite.until(has_grown, "more records")
+    wait_until(has_grown, what="more records")
 
 
 def wait_in_sync(door, topic):
     def sizes():
         topics = json.loads(door.kcat("-L", "-J", "-t", topic).stdout or "{}").get("topics", [])
         return [len(partition["isrs"]) for one in topics for partition in one["partitions"]]
-    suite.until(lambda: sizes() == [3] * PARTITIONS, "all replicas in sync")
+    wait_until(lambda: sizes() == [3] * PARTITIONS, what="all replicas in sync")
 
 
 def survive_kills(nodes, admin, writer, principal, kills):
@@ -98,7 +99,7 @@ def check_audit(nodes, admin, principal, mechanism):
         return all(audit.matching(lines, node=node.number, principal=principal, mechanism=mechanism)
                    and len({event["seq"] for event in audit.matching(lines, node=node.number, event="start")}) > 1
                    for node in nodes)
-    suite.until(has_logins, "logins and restarts of every node in the audit topic")
+    wait_until(has_logins, what="logins and restarts of every node in the audit topic")
     audit.assert_intact(stdin=read_all(admin, "audit"))
 
 

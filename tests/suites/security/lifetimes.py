@@ -11,7 +11,6 @@ import re
 import socket
 import ssl
 import threading
-import time
 import urllib.error
 
 import either
@@ -32,10 +31,7 @@ def put(path, content):
 
 
 def soon(condition, what):
-    deadline = time.monotonic() + RELOAD_LIMIT_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline, f"not within {RELOAD_LIMIT_SECONDS} s: {what}"
-        time.sleep(0.2)
+    harness.wait_until(condition, RELOAD_LIMIT_SECONDS, what=what, pause=0.2)
 
 
 class Site:
@@ -165,7 +161,7 @@ def run_agent(checks, site, nodes, issuer, roots):
             is_new = certificate != before and of_issuer.strip() in store
             return is_new and all(site.shown(port) == certificate for port in every_port)
 
-        suite.until(is_renewed, "a renewed certificate on every port")
+        harness.wait_until(is_renewed, what="a renewed certificate on every port")
 
     with checks.check("Vault Agent renews certificates of 60 s under traffic, and the root is replaced"):
         site.cli(nodes[0], "topic create t")
@@ -224,7 +220,7 @@ def run_bad_files(checks, site, nodes, issuer, roots):
         soon(lambda: site.shows(logins, renamed), "the file")
     with checks.check("the cluster takes writes after all that, and after a restart"):
         nodes[2].restart("stop")
-        suite.until(lambda: all(node.is_ready() for node in nodes), "ready nodes")
+        harness.wait_until(lambda: all(node.is_ready() for node in nodes), what="ready nodes")
         site.cli(nodes[2], "produce t", b"last\n")
         suite.equal("last", records(site, nodes[0])[-1], "the last record")
 
@@ -237,10 +233,11 @@ def run_differing_stores(checks, site, issuer, foreign_root):
     with either.started(nodes), checks.check("health names a node that does not trust another's new CA"):
         put(trust, site.roots.read_bytes())
         put(store, foreign_root.issue().store)
-        suite.until(lambda: "new connections to node 1 fail" in site.health(nodes[0])[1], "the failed probe")
+        harness.wait_until(lambda: "new connections to node 1 fail" in site.health(nodes[0])[1],
+                           what="the failed probe")
         assert site.health(nodes[0])[0] == 1
         put(site.trust, site.roots.read_bytes())
-        suite.until(lambda: site.health(nodes[0])[0] == 0, "good health")
+        harness.wait_until(lambda: site.health(nodes[0])[0] == 0, what="good health")
 
 
 def is_cut_off(client):
@@ -299,7 +296,8 @@ def run_expiry(checks, site, issuer, roots):
             assert "clientAuth" in site.health(node)[1]
         with checks.check("a node whose certificates have all expired is not ready"):
             put(site.store, issuer.issue(ttl="8s").store)
-            suite.until(lambda: "no client can connect" in node.get("/health/ready"), "a node that is not ready")
+            harness.wait_until(lambda: "no client can connect" in node.get("/health/ready"),
+                               what="a node that is not ready")
             suite.equal({"CLIENT", "CONTROLLER", "OUTSIDE", "HTTPS"}, node.flagged("invalid"), "the metric")
         with checks.check("it then takes any certificate that the new trust store accepts"):
             rescue = roots[0].issue("other")
@@ -341,7 +339,8 @@ def run_mirror(checks, site, issuer, root):
             site.cli(source, f"produce {topic}", f"{value}\n".encode())
         for topic in "tu":
             line = f"consume {topic} --to-end"
-            suite.until(lambda line=line: value.encode() in site.cli(copy, line, check=False).stdout, "the copy")
+            harness.wait_until(lambda line=line: value.encode() in site.cli(copy, line, check=False).stdout,
+                               what="the copy")
 
     with either.started([source, copy]):
         with checks.check("tls.key and tls.crt from DirectoryConfigProvider are reloaded"):
@@ -378,7 +377,7 @@ def run(checks, folder):
         site = Site(f"{folder}/cluster-of-vault", roots, issuer)
         with contextlib.ExitStack() as agent:
             agent.enter_context(vault.agent("issuer/issue/both", site.store, "60s"))
-            suite.until(site.store.exists, "the first certificate")
+            harness.wait_until(site.store.exists, what="the first certificate")
             with either.started(site.nodes(3)) as nodes:
                 run_agent(checks, site, nodes, issuer, roots)
                 agent.close()

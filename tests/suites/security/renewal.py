@@ -82,7 +82,7 @@ def run_dynamic(checks, ours, others):
         with checks.check("kafka-configs renews a certificate, and no connection is lost"):
             listener.configure("--alter", "--add-config",
                                f"{OWN}keystore.location={ours['renewed.p12']},{OWN}keystore.password={world.PASSWORD}")
-            suite.until(lambda: listener.shows("renewed"), "the new certificate")
+            harness.wait_until(lambda: listener.shows("renewed"), what="the new certificate")
             early.must("ApiVersions", 0)
         with checks.check("kafka-configs shows the store and not its password"):
             told = listener.configure("--describe")
@@ -93,13 +93,13 @@ def run_dynamic(checks, ours, others):
         with checks.check("a new trust store lets clients of another authority in"):
             assert not listener.admits(others["node.pem"])
             listener.configure("--alter", "--add-config", f"{OWN}truststore.location={ours['both.p12']}")
-            suite.until(lambda: listener.admits(others["node.pem"]), "the new authority")
+            harness.wait_until(lambda: listener.admits(others["node.pem"]), what="the new authority")
         with checks.check("the renewed certificate is there from the first connection after a restart"):
             node.restart("stop")
             assert listener.shows("renewed")
         with checks.check("without the dynamic setting the configured store counts again"):
             listener.configure("--alter", "--delete-config", f"{OWN}keystore.location")
-            suite.until(lambda: listener.shows("node"), "the first certificate")
+            harness.wait_until(lambda: listener.shows("node"), what="the first certificate")
 
 
 def from_providers(certificates):
@@ -141,15 +141,16 @@ def run_files(checks, ours):
             assert not any("expires in" in line for line in node.lines), "a warning of a fresh certificate"
             pathlib.Path(ours["aged.pem"]).write_bytes(aged)
             install("aged.pem")
-            suite.until(lambda: any("expires in 9 days" in line for line in node.lines), "a warning")
+            harness.wait_until(lambda: any("expires in 9 days" in line for line in node.lines), what="a warning")
             assert is_expiry_shown()
         with checks.check("a changed file counts for new connections, and no connection is lost"):
             install("renewed.jks")
-            suite.until(lambda: listener.shows("renewed") and is_expiry_shown(), "the new certificate")
+            harness.wait_until(lambda: listener.shows("renewed") and is_expiry_shown(), what="the new certificate")
             early.must("ApiVersions", 0)
         with checks.check("a file that makes no sense changes nothing"):
             install("passwords")
-            suite.until(lambda: any("still using the previous one" in line for line in node.lines), "a warning")
+            harness.wait_until(lambda: any("still using the previous one" in line for line in node.lines),
+                               what="a warning")
             assert listener.shows("renewed")
 
 

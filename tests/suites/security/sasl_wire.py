@@ -100,7 +100,7 @@ def install(*packages):
 
 
 def wait_for_line(broker, text):
-    suite.until(lambda: any(text in line for line in broker.lines), f"'{text}' in the log")
+    harness.wait_until(lambda: any(text in line for line in broker.lines), what=f"'{text}' in the log")
 
 
 def seconds_of(function, *arguments):
@@ -121,7 +121,7 @@ def daemon(address, *words):
     with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                           start_new_session=True) as process:
         try:
-            suite.until(accepts, words[0])
+            harness.wait_until(accepts, what=words[0])
             yield process
         finally:
             process.kill()

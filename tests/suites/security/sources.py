@@ -7,6 +7,7 @@ from unittest import mock
 
 import world
 from sasl_wire import ottla, wait_for_line
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tokens import Issuer, bearer_door
 from world import SCRAM, Certificates, Door, SecuredBroker
@@ -31,7 +32,7 @@ def run_keys(checks, certificates, issuer):
     with checks.check("keys come over https from an issuer whose certificate is trusted"), \
             mock.patch.dict(os.environ, SSL_CERT_FILE=certificates["ca.pem"]), \
             bearer_broker(certificates, issuer) as broker:
-        suite.until(lambda: lets_in(bearer_door(broker, certificates)), "a login")
+        wait_until(lambda: lets_in(bearer_door(broker, certificates)), what="a login")
     with checks.check("and from no other"), bearer_broker(certificates, issuer) as broker:
         wait_for_line(broker, "failed to fetch the token signing keys")
         assert not lets_in(bearer_door(broker, certificates))
@@ -42,12 +43,12 @@ def run_keys(checks, certificates, issuer):
     with checks.check("keys come from a file, and a refresh replaces the old key with the new one"), \
             bearer_broker(certificates, issuer, settings) as broker:
         door = bearer_door(broker, certificates)
-        suite.until(lambda: lets_in(door), "a login")
+        wait_until(lambda: lets_in(door), what="a login")
         issuer.change_key("two")
         file.write_text(json.dumps(issuer.keys))
-        suite.until(lambda: not lets_in(door), "the end of the old key")
+        wait_until(lambda: not lets_in(door), what="the end of the old key")
         issuer.write(world.TOKEN_FILE)
-        suite.until(lambda: lets_in(door), "a login with the new key")
+        wait_until(lambda: lets_in(door), what="a login with the new key")
 
 
 def run_claims(checks, certificates, issuer):

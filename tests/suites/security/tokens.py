@@ -15,6 +15,7 @@ import cluster
 import doors
 import world
 from sasl_wire import ottla
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 from world import SCRAM, Certificates, Door, SecuredBroker
@@ -175,7 +176,7 @@ def run_nodes(checks, certificates, issuer):
     with checks.check("three nodes meet with tokens, outlive them without losing a connection, and lose a leader"), \
             cluster.cluster(certificates["cluster"], settings) as nodes:
         granted, expired = len(issuer.granted), time.time() + issuer.lifetime + 1
-        suite.until(lambda: len(issuer.granted) > granted and time.time() > expired, "new tokens")
+        wait_until(lambda: len(issuer.granted) > granted and time.time() > expired, what="new tokens")
         equal([], [line for node in nodes for line in node.lines if "SASL session" in line], "expired sessions")
         door = Door(nodes[0], certificates, "SASL_SSL", "SCRAM-SHA-256", SCRAM, address=nodes[0].address)
         cluster.survives(nodes, door)
@@ -196,7 +197,7 @@ def run_commands(checks, door):
         told = tool("--create", "--max-life-time-period", "-1", "--renewer-principal", "User:paula")
         name, hmac = re.search(r"^(\S{22}) (\S{88}) ", told, re.M).groups()
         describe = ("--describe", "--owner-principal", "User:paula")
-        suite.until(lambda: name in ours(*describe), "the token, by its renewer")
+        wait_until(lambda: name in ours(*describe), what="the token, by its renewer")
         equal(kafkas(*describe), ours(*describe), "description")
         told += tool("--renew", "--renew-time-period", "-1", "--hmac", hmac)
         told += tool("--expire", "--expiry-time-period", "-1", "--hmac", hmac)

@@ -11,7 +11,6 @@ import sys
 import urllib.request
 
 from tests.support import harness
-from tests.support.kafka import suite
 
 VERSION = "2.0.1"
 PREFIX = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla", f"vault-{VERSION}")
@@ -57,7 +56,7 @@ class Vault:
         install()
         options = f"-dev-listen-address={self.host}", f"-dev-root-token-id={TOKEN}", "-dev-no-store-token"
         with self._process("server", "-dev", *options):
-            suite.until(responds, "Vault")
+            harness.wait_until(responds, what="Vault")
             yield self
 
     def agent(self, role, store, ttl):

@@ -12,6 +12,7 @@ from either import ADMIN, Client
 from rules import ACLS
 from tests.integration import wire
 from tests.integration.messages import error_codes
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
@@ -64,8 +65,8 @@ class Tenant:
         return site.topics_seen_by(self.token, ' tokenauth="true"')
 
     def check_access(self, site):
-        suite.until(lambda: self.seen_by_token(site) == self.name,
-                    f"the token of {self.name} at node {site.node.number}")
+        wait_until(lambda: self.seen_by_token(site) == self.name,
+                   what=f"the token of {self.name} at node {site.node.number}")
         equal(self.name, site.topics_seen_by(self.user), "topics")
         assert "Authentication failed" in site.topics_seen_by((self.name, "wrong"))
 
@@ -133,7 +134,7 @@ def run_mixed(checks, certificates):
         own_topics = acl("limited", "topic.create", resource="limited-") | dict(resource_pattern_type=4,
                                                                                 host="127.0.0.1")
         ottla.client().must("CreateAcls", 3, creations=[own_topics, acl("limited", "topic.all", resource="t")])
-        suite.until(lambda: all(site.client(LIMITED).partitions("t") for site in sites), "the rules on every node")
+        wait_until(lambda: all(site.client(LIMITED).partitions("t") for site in sites), what="the rules on every node")
         writer = ottla.door(LIMITED)
         writer.address = kills.addresses(nodes)
         with checks.check("the mixed cluster replicates every record meanwhile"), kills.writing(writer, "t"):

@@ -16,7 +16,7 @@ from tests.integration.wire import Wire
 from tests.suites.cluster import chaos, nodes
 from tests.suites.cluster.history import Anomaly
 from tests.suites.upgrade import old_release
-from tests.support.harness import OTTLA, run
+from tests.support.harness import OTTLA, run, wait_until
 
 OLD = old_release.program()
 RECORDS_PER_SECOND = 50
@@ -65,7 +65,7 @@ def restore_leaders(cluster):
         partitions = cluster.ask(lambda wire: wire.partitions(chaos.TOPIC))
         return all(leader == replicas[0] for leader, replicas, _ in partitions.values())
 
-    nodes.wait_for(are_preferred, "the preferred replicas lead")
+    wait_until(are_preferred, what="the preferred replicas lead")
 
 
 def roll(one, program, controller_first):

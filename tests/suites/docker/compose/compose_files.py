@@ -21,7 +21,8 @@ import tempfile
 import unittest
 
 import yaml
-from tests.suites.docker.engine import IMAGE, Project, inspect, logs, run, wait_until, warnings_in
+from tests.suites.docker.engine import IMAGE, Project, inspect, logs, run, warnings_in
+from tests.support.harness import wait_until
 
 FILES = pathlib.Path(__file__).resolve().parent / "files"
 RECORDS = [f"record {number}" for number in range(20)]
@@ -82,8 +83,8 @@ class ComposeFiles(unittest.TestCase):
             self.assertEqual(state["ExitCode"], 0, log() if state["ExitCode"] else "")
             return state["Status"] == "exited" or state["Health"]["Status"] == "healthy"
 
-        wait_until(lambda: all(map(has_settled, containers)), log, timeout=60)
-        wait_until(lambda: self.expected.get("log", "") in log(), log, timeout=20)
+        wait_until(lambda: all(map(has_settled, containers)), 60, what=log)
+        wait_until(lambda: self.expected.get("log", "") in log(), 20, what=log)
         # Nodes of a cluster warn while they wait for each other.
         about_settings = [
             line for line in warnings_in(log()) if re.search("setting|KAFKA_|volume|root|listener ", line)
@@ -102,7 +103,7 @@ class ComposeFiles(unittest.TestCase):
             topics = {topic["topic"]: len(topic["partitions"]) for topic in metadata["topics"]}
             return len(metadata["brokers"]), {name: count for name, count in topics.items() if name in wanted[1]}
 
-        wait_until(lambda: found() == wanted, found, timeout=20)
+        wait_until(lambda: found() == wanted, 20, what=found)
 
     def check_records(self, client, topic):
         read = self.kcat(client, "-C", "-t", topic, "-o", "beginning", "-c", len(RECORDS)).stdout
