@@ -11,6 +11,7 @@ units.py    private names of files that are compiled together
 shapes.py   sizes, co_await, heads of headers, duplicates
 papers.py   build lists, links, generated pages
 comments.py files that comments name
+imports.py  what the Python files of the tests and benchmarks import from one another
 settings.py what a setting is said to do against what reads it
 test_lists.py  every source folder and planted bug is in the lists that run it
 
@@ -22,6 +23,7 @@ import pathlib
 import sys
 
 import comments  # noqa: F401  (registers its rules)
+import imports  # noqa: F401
 import layers  # noqa: F401
 import papers  # noqa: F401
 import retired  # noqa: F401

@@ -168,6 +168,14 @@ BAD = {
         {"tests/support/changed.txt": "src/raft/ clutser\n", "src/raft/x.h": header("")},
         {"tests/support/changed.txt": "src/gone/ assertions\n"},
     ],
+    "python-import": [
+        {"tests/a/shared.py": "import os\nLIMIT = 1\n", "tests/a/other.py": "", "tests/b/run.py": text + "\n"} | more
+        for text, more in (
+            ("from tests.a.gone import LIMIT", {}), ("from tests.a.shared import GONE", {}), ("import shared", {}),
+            ("from tests.a import shared\nshared.GONE", {}), ("from own import GONE", {"tests/b/own.py": ""}),
+            ("from tests.a import shared", {"tests/a/shared.py": "import other\n"}),
+            ("from tests.a import shared", {"tests/a/other.py": "import shared\n"}))
+    ],
     "planted-bug": [
         {"src/raft/x.cc": unit('bool b = faults.planted("a");\n')},
         {"src/raft/x.cc": unit('bool b = faults.planted("a");\n'), "tests/sim/planted_bugs.h": header('    {"a", {}}\n')},
@@ -186,6 +194,10 @@ BAD = {
 
 # Trees that no rule may complain about.
 GOOD = [
+    {path: "# SPDX-License-Identifier: Apache-2.0\n" + text for path, text in (
+        ("tests/a/__init__.py", "from .shared import LIMIT\n"), ("tests/a/shared.py", "import os\nLIMIT = 1\n"),
+        ("tests/b/own.py", "def f(): pass\n"),
+        ("tests/b/run.py", "import own, yaml\nfrom tests.a import LIMIT, shared\nown.f(shared.LIMIT)\n"))},
     {"src/storage/log/log.h": header('#include "records/batch.h"\n#include "ottla/file.h"\n'),
      "tests/unit/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
      "tests/unit/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
