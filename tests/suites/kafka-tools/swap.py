@@ -19,12 +19,13 @@ import levels
 import transactions
 from tests.integration import load
 from tests.integration.wire import Wire, record, seal
+from tests.support.harness import wait_until
 from tests.support.kafka import suite
 from tests.support.kafka.suite import equal
 
 SETTINGS = ("transaction.state.log.num.partitions=1", "log.cleaner.backoff.ms=300",
             "log.cleaner.min.cleanable.ratio=0.01")
-LOAD_SECONDS = 0.7
+BATCHES_PER_ROUND = 300
 SMALL = {"segment.bytes": str(classic.SEGMENT_BYTES)}
 OTHERS = (("txn", 0), ("cut", 0), ("__consumer_offsets", 0), ("__transaction_state", 0))
 KEYS = 20
@@ -89,13 +90,17 @@ class Swap:
         self.work.topic("swap", 2, {"idempotent": True}, {"depth": 10}, {"idempotent": True, "acks": 1},
                         configs=(f"segment.bytes={classic.SEGMENT_BYTES}", "retention.ms=-1"))
 
+    def acknowledged(self):
+        return sum(len(ledger.acknowledged) for ledger in self.work.ledgers)
+
     def write(self, broker):
         """Every codec, by producers that go on; keys that replace those of the turn before, and some deleted ones."""
         self.rounds += 1
         self.work.broker = broker
+        wanted = self.acknowledged() + BATCHES_PER_ROUND
         self.work.start()
         self.work.wait_until_written()
-        time.sleep(LOAD_SECONDS)
+        wait_until(lambda: self.acknowledged() >= wanted, what=f"{BATCHES_PER_ROUND} acknowledged batches")
         self.work.stop()
         wire = self.connect(broker)
         for number in range(60):
@@ -153,7 +158,7 @@ class Swap:
                 assert found[partition][what] == value, f"{what} of {partition} changed: {value!r:.300} became " \
                                                         f"{found[partition][what]!r:.300}"
         self.work.broker = broker
-        assert self.work.check() > 100 * self.rounds, "hardly anything was written"
+        assert self.work.check() >= BATCHES_PER_ROUND * self.rounds, "hardly anything was written"
         wire = self.connect(broker)
         live = {key: value for key, value in self.wanted.items() if value is not None}
         equal(live, table(wire), "the table")
