@@ -3,7 +3,8 @@
 """Runs every check of a release, which takes many hours, and ends with a table of the results.
 
 Results and logs are kept in build/all. The next call goes on with the steps that have not passed. A result expires when
-the files of its step change, by tests/support/changed.txt.
+the files of its step change, by tests/support/changed.txt. A suite that lacks a program which it cannot install is
+skipped. The table names it, and the run fails for it only if you asked for that step.
 
 The suites that need only the release go first. They mostly wait, and the other steps' builds get the idle CPU time.
 """
@@ -24,7 +25,7 @@ from typing import NamedTuple
 
 from change_table import all_files, digest_of, paths_of, read_table
 
-PASSED, FAILED, NOT_RUN, EXPIRED = "passed", "FAILED", "not run", "expired"
+PASSED, FAILED, NOT_RUN, SKIPPED, EXPIRED = "passed", "FAILED", "not run", "skipped", "expired"
 # The exit code of a suite that lacks a program which it cannot install.
 LACKS_A_PROGRAM = 77
 SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
@@ -119,7 +120,7 @@ def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path, source: 
             status = subprocess.call(command, cwd=root, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
             if status != 0:
                 break
-    return Result({0: PASSED, LACKS_A_PROGRAM: NOT_RUN}.get(status, FAILED), round(time.monotonic() - began), source)
+    return Result({0: PASSED, LACKS_A_PROGRAM: SKIPPED}.get(status, FAILED), round(time.monotonic() - began), source)
 
 
 def run_steps(root: pathlib.Path, steps: dict[str, Commands], results: Results, source: Callable[[str], str]) -> None:
@@ -172,7 +173,9 @@ def print_table(results: dict[str, Result]) -> None:
         print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}".rstrip())
     print(f"{'total':{width}}  {'':7}  {sum(result.seconds for result in results.values()) / 60:7.1f}")
     outcomes = [result.outcome for result in results.values()]
-    counted = [PASSED, FAILED, NOT_RUN, *([EXPIRED] if EXPIRED in outcomes else [])]
+    if skipped := [name for name, result in results.items() if result.outcome == SKIPPED]:
+        print(f"These steps lack a program, which their logs name: {', '.join(skipped)}")
+    counted = [PASSED, FAILED, NOT_RUN, *(outcome for outcome in (SKIPPED, EXPIRED) if outcome in outcomes)]
     print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in counted))
 
 
@@ -208,7 +211,8 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
             run_steps(root, chosen, results, lambda name: source_of(root, name, all_files(root)))
     after = current_results(root, list(steps), results)
     print_table(after)
-    return 0 if all(after[name].outcome == PASSED for name in options.steps or steps) else 1
+    accepted = [PASSED] if options.steps else [PASSED, SKIPPED]
+    return 0 if all(after[name].outcome in accepted for name in options.steps or steps) else 1
 
 
 if __name__ == "__main__":

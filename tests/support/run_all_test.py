@@ -48,14 +48,20 @@ class RunAll(unittest.TestCase):
         self.suite("a", "echo the reason; exit 1")
         self.suite("b/c", "exit 77")
         self.suite("fuzzers")
-        self.assertEqual(self.run_all(), (1, ["a", "b/c", "fuzzers 300"], "5 passed, 1 failed, 1 not run"))
+        self.assertEqual(self.run_all(), (1, ["a", "b/c", "fuzzers 300"], "5 passed, 1 failed, 0 not run, 1 skipped"))
         self.assertEqual((self.root / "build/all/a.log").read_text(), "the reason\n")
-        self.assertEqual(self.run_all("--status"), (1, [], "5 passed, 1 failed, 1 not run"))
+        self.assertEqual(self.run_all("--status"), (1, [], "5 passed, 1 failed, 0 not run, 1 skipped"))
         self.suite("a")
         self.suite("b/c")
         self.assertEqual(self.run_all(), (0, ["a", "b/c"], "7 passed, 0 failed, 0 not run"))
         self.assertEqual(self.run_all("a")[:2], (0, ["a"]))
         self.assertEqual(len(self.run_all("--fresh")[1]), 3)
+
+    def test_a_missing_program_fails_only_a_step_that_was_asked_for(self):
+        self.suite("a", "exit 77")
+        self.assertEqual(self.run_all(), (0, ["a"], "4 passed, 0 failed, 0 not run, 1 skipped"))
+        self.assertEqual(self.run_all()[:2], (0, ["a"]))
+        self.assertEqual(self.run_all("a")[:2], (1, ["a"]))
 
     def check_expiry(self, commit):
         for name in ("a", "b", "c/d", "general"):
