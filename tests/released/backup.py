@@ -4,6 +4,7 @@
 import datetime
 import json
 import pathlib
+import re
 import shutil
 import tempfile
 
@@ -16,6 +17,18 @@ RESTORED_KINDS = {"cluster", "topic", "config", "quota", "user", "login", "fetch
 RESTORED_KINDS |= {"schema", "subject-config", "subject-mode", "mirror"}
 POINTS_HEADING = """The restore points in an archive's store, and the ranges of offsets that `--at` each would restore.
 ARCHIVE TIME GENERATION TOPICS OFFSETS WHOLE HELD TOPIC-PARTITION:START:END,..."""
+
+# What points have from 0.6.0 on. A backlog repeats the partition's time as the first of two aborted producers.
+POINT_FIELDS = {
+    "an encrypted change of users": rb"delegation tokens: [\w+/]{40}",
+    "the backlog of a copy": rb"(\0\0[^\0].{5}).{20}\x03\1",
+}
+
+
+def find_flaw(directory):
+    points = b"".join(path.read_bytes() for path in directory.glob(f"{archive.STORE}/.ottla/points/*.point"))
+    missing = [name for name, pattern in POINT_FIELDS.items() if not re.search(pattern, points, re.DOTALL)]
+    return f"the restore points lack {missing}" if missing else None
 
 
 def restore(node, *options):

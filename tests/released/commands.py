@@ -37,6 +37,9 @@ FILES = {
     "topics.json": '{"version": 1, "topics": [{"topic": "tools"}]}',
     "moves.json": '{"version": 1, "partitions": [{"topic": "tools", "partition": 0, "replicas": [1]}]}',
     "format.properties": "node.id=1\nlog.dirs=formatted\n",
+    "sandbox.jsonl": '{"command": "move_leader", "topic": "t", "partition": 0, "node": 2}\n'
+    '{"command": "leader", "topic": "t", "partition": 0}\n{"command": "stop", "node": 3}\n'
+    '{"command": "start", "node": 3}\n{"command": "no-such-command"}\n',
     "lines": "k1:one\nk2:two\n",
     "password": "a-password\n",
     "audit.key": "audit-key",
@@ -121,6 +124,7 @@ class Shell:
         self.values = {name: f"{cluster.host}:{port}" for name, port in ports.items()}
         for node in cluster.nodes:
             self.values[f"controller-{node.number}"] = f"{cluster.host}:{node.ports.get('CONTROLLER')}"
+        self.values["free-port"] = str(ports["free"])
         self.values["server"] = f"--bootstrap-server {self.values['PLAINTEXT']}"
         sasl = self.values.get("SASL_PLAINTEXT", self.values["closed"])
         self.values["alice"] = f"--bootstrap-server {sasl} --command-config alice.properties"
@@ -168,7 +172,7 @@ class Shell:
         done = subprocess.run(
             words, executable=OTTLA, input=stdin, capture_output=True, cwd=self.directory, env=env, timeout=60
         )
-        is_json = "--output json" in command and done.returncode != USAGE_ERROR
+        is_json = ("--output json" in command or verb_of(command) == "sandbox") and done.returncode != USAGE_ERROR
         if is_json and done.returncode == 0 and words[1:3] == ["token", "create"]:
             token = json.loads(done.stdout)[0]
             self.values |= {"token": token["id"], "hmac": token["hmac"]}

@@ -51,6 +51,7 @@ REMOTE_STORE, REGISTRY, REST_PROXY = "ottla.remote.storage", "schema.registry.li
 TRASH, RESTORE_POINTS = "ottla.trash.retention.ms", "ottla.backup.retention.ms"
 MIRRORS = TRASH  # They came with the same release, and have no broker setting.
 CONTINUOUS_BACKUP = "ottla.backup.continuous"
+VISIBLE_JOURNAL = "ottla.address.change.delay.ms"  # It came with the same release as the folder ottla-journal.
 CENTURY_MS = 100 * 365 * 86_400_000
 REMOTE_STORE_SETTINGS = [
     "remote.log.manager.task.interval.ms=200",

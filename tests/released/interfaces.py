@@ -15,6 +15,7 @@ API_NAMES = {api.key: name for name, api in APIS.items()}
 RESOURCES = {"broker": (4, "1"), "topic": (2, "orders"), "group": (32, "simple"), "client-metrics": (16, "none")}
 DEFAULT_SOURCE = 5
 ROUTES = ["/health/live", "/health/ready", "/metrics", "/", "/no-such-page"]
+ROUTES += ["/health/ready?for=service", "/health/ready?for=container"]
 # For the commands and metrics of TLS, the audit log, delegation tokens, hanging transactions, elections and
 # single partitions.
 OPTIONAL_FEATURES = [

@@ -20,7 +20,7 @@ from tests.released import (
     takeover,
 )
 from tests.released.deployment import (
-    CONTINUOUS_BACKUP, OTTLA, REGISTRY, RESTORE_POINTS, Deployment, NotYet, eventually, expect,
+    CONTINUOUS_BACKUP, OTTLA, REGISTRY, RESTORE_POINTS, VISIBLE_JOURNAL, Deployment, NotYet, eventually, expect,
 )
 from tests.released.workload import LAST_VALUE
 
@@ -28,6 +28,12 @@ from tests.released.workload import LAST_VALUE
 # No other test listens on this one.
 RECORDED_HOST = "127.0.58.1"
 ATTEMPTS = 10
+# From 0.6.0 on.
+FILES = {
+    "stopped": ["node-1/ottla-catalogues"],
+    "killed": ["node-1/ottla-journal/catalogue-*", "node-1/ottla+needs-*/partition.metadata"],
+}
+COMMON_FILES = ["node-1/ottla-stamp", "node-1/*-delete/.ottla-catalogue-segments", f"{archive.STORE}/.ottla/wake"]
 
 
 def supported_features(directory):
@@ -65,10 +71,12 @@ def write_data(count, how, features, directory, expiry_ms=60_000):
 
 
 def write_data_of_every_format(count, how, features, directory):
-    written = write_data(count, how, features, directory)
+    lines, flaw = write_data(count, how, features, directory)
     if remote_store.FEATURE in features:
         remote_store.check_files(directory, how)
-    return written
+    if VISIBLE_JOURNAL in features:
+        flaw = flaw or archive.find_missing(directory, [*COMMON_FILES, *FILES[how]]) or backup.find_flaw(directory)
+    return lines, flaw
 
 
 def write_incident(incident, directory):

@@ -22,7 +22,7 @@ THROTTLES = {"leader.replication.throttled.rate", "follower.replication.throttle
 
 def with_upgrade_step(command):
     """The changelog tells scripts that remove a DENY, or drain the last copy of a deleted topic, to add an option."""
-    if command.startswith("ottla broker drain 3 --execute"):
+    if command.startswith("ottla broker drain 3 --execute") and "--accept-loss" not in command:
         return f"{command} --accept-loss"
     return f"{command} --widen-access" if command.startswith("ottla acl remove --all {server}") else command
 
@@ -263,7 +263,8 @@ def add_test_cases(folder):
     data_tests = {f"test_{name.replace('-', '_')}": data_test(name) for name in names}
     for incident in subjects.INCIDENTS:
         if (folder / f"{incident.NAME}.txt").exists():
-            data_tests[f"test_{incident.__name__}"] = lambda self, incident=incident: self.check_incident(incident)
+            test_name = f"test_{incident.NAME.replace('-', '_')}"
+            data_tests[test_name] = lambda self, incident=incident: self.check_incident(incident)
     if (folder / f"restored-{tails.NAME}.txt").exists():
         data_tests["test_restored_tails"] = lambda self: self.check_backup(tails.NAME, tails.FEATURES)
     if (folder / "restore-points.txt").exists():

@@ -11,13 +11,13 @@ files lack.
 """
 
 from tests.released import (
-    console_events, contents, degraded, failover, mirroring, queues, recovery, relaxed, remote_store, schemas,
-    shared_commits, tails, takeover, trash,
+    console_events, contents, degraded, failover, mirroring, queues, recovery, redrive, relaxed, remote_store,
+    removed_segments, schemas, shared_commits, tails, takeover, trash,
 )
 from tests.released.workload import Workload, create_topic
 
-SUBJECTS = [remote_store, schemas, queues, trash, mirroring]
-INCIDENTS = [shared_commits, recovery, tails, takeover, degraded, failover, console_events]
+SUBJECTS = [remote_store, schemas, queues, trash, mirroring, redrive]
+INCIDENTS = [shared_commits, recovery, tails, takeover, degraded, failover, console_events, removed_segments]
 
 
 def of(cluster):
