@@ -84,5 +84,5 @@ ROWS = [
     Row("everything", THREE_NODES, java_rows.everything, warmup_steps=18),
     Row("replicated", THREE_NODES, afresh(native_rows.replicated), warmup_steps=18),
     Row("failover", THREE_NODES, fault_rows.failover, warmup_steps=0, max_kafka_rounds=2),
-    Row("slow-disk", EMPTY_VOLUMES, afresh(fault_rows.slow_disk), has_kafka=False, max_rounds=2),
+    Row("slow-disk", EMPTY_VOLUMES, afresh(fault_rows.slow_disk), has_kafka=False),
 ]
