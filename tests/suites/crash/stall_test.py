@@ -142,9 +142,11 @@ class StalledDisk(unittest.TestCase):
 
     def test_the_last_reader_of_a_removed_segment_leaves(self):
         """The last close of a file without a name frees its blocks."""
-        self.broker.overrides += ["log.retention.check.interval.ms=100", "socket.send.buffer.bytes=65536"]
+        self.broker.overrides += ["log.retention.check.interval.ms=100", "socket.send.buffer.bytes=65536",
+                                  f"log.segment.bytes={disks.MEBIBYTE}"]
         self.restart()
         wire, reader = self.connect(), self.connect()
+        self.assertEqual(wire.produce(self.stalling, SMALL.batch(b"rolls"))[0], 0)  # Only a closed segment is removed.
         self.assert_fetched(wire.fetch(self.stalling, 0, 0, limit=8 * disks.MEBIBYTE), 0)  # This verifies the records.
         fetch = struct.pack(">iiiibi", -1, 0, 1, 8 * disks.MEBIBYTE, 0, 1) + text(self.stalling)
         reader.send(1, 6, fetch + struct.pack(">iiqqi", 1, 0, 0, -1, 8 * disks.MEBIBYTE))
