@@ -9,7 +9,7 @@ from tests.suites.cluster import nodes
 from tests.suites.cluster.failover import WRITTEN, PacedProducer
 from tests.suites.cluster.librdkafka import kafka
 from tests.suites.cluster.nodes import COUNT, Cluster
-from tests.support.harness import is_ready, run, wait_until
+from tests.support.harness import START_LIMIT_SECONDS, is_ready, run, wait_until
 
 TOPIC = "hung"
 # ottla.disk.timeout.ms and a little; far less than request.timeout.ms and replica.lag.time.max.ms.
@@ -44,7 +44,7 @@ class Node(nodes.Node):
             run("fsfreeze", "--unfreeze", self.disk)
 
 
-def reads_on(consumer, producer):
+def reads_on(consumer, producer, limit=LIMIT_SECONDS):
     """Until it has seen, in every partition, what the producer has had acknowledged by now."""
     missing = dict(enumerate(producer.acknowledged))
 
@@ -53,7 +53,7 @@ def reads_on(consumer, producer):
             if not message.error() and float(message.value()) >= missing.get(message.partition(), 0):
                 missing.pop(message.partition(), None)
         return not missing
-    wait_until(has_all, LIMIT_SECONDS, what="the consumer follows")
+    wait_until(has_all, limit, what="the consumer follows")
 
 
 def goes_on_without(test, choose, kinds=(Node,) * COUNT):
@@ -64,7 +64,7 @@ def goes_on_without(test, choose, kinds=(Node,) * COUNT):
                                    "auto.offset.reset": "earliest"})
         consumer.subscribe([TOPIC])
         with PacedProducer(cluster, TOPIC, 0.01) as producer, contextlib.closing(consumer):
-            reads_on(consumer, producer)
+            reads_on(consumer, producer, START_LIMIT_SECONDS)  # A new Kafka is slow to form its first group.
             with node.frozen():
                 longest = max(producer.take_latencies())
                 reads_on(consumer, producer)
