@@ -110,14 +110,14 @@ class ProceduresRun:
         return {row["partition"]: row["offset"] for row in rows}
 
     def wait_for_backup(self):
-        """Until a restore point has a marker that is written after everything else."""
+        """Until a restore point has a marker that is written after everything else, and holds back no group."""
         file = self.cluster.nodes[0].write_file()
         for end in (1, 2):
 
             def has_marker(end=end):
                 done = run(OTTLA, "restore", file, "--dry-run", "--rehearse", "--output", "json", check=False)
                 rows = [row for row in json.loads(done.stdout or "[]") if row["topic"] == "marker"]
-                return rows and all(row["end_offset"] == end for row in rows)
+                return rows and all(row["end_offset"] == end for row in rows) and b"are held back" not in done.stderr
 
             # Each broker leads a partition, and the second round has begun after all of the first.
             self.cluster.run("topic create marker --partitions 3 --if-not-exists")
