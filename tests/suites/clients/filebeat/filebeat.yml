@@ -18,5 +18,7 @@ output.kafka:
   codec.format.string: "%{[number]}"
   # The default, 1, loses what only a killed leader had.
   required_acks: -1
+  # With the default, 3, Filebeat can drop events while no broker responds (docs/CLIENTS.md).
+  metadata.retry.max: 1000
   backoff: {init: 100ms, max: 500ms}
 logging.metrics.enabled: false
