@@ -42,10 +42,10 @@ BESIDE_KAFKA = {
         Figure("replicated", "cpu", "Their CPU", "s/GB"),
     ],
     "large": [
-        Figure("large", "mb_s", "A burst of 64 KB batches to 8 partitions", "MB/s", True),
+        Figure("large", "mb_s", "A burst of 64 KB batches to 8 partitions", "MB/s"),
         Figure("large", "stored_mb_s", "Until stored", "MB/s"),
         Figure("large", "cpu", "Their CPU", "s/GB"),
-        Figure("many", "mb_s", "The same to 500 partitions", "MB/s"),
+        Figure("many", "mb_s", "A burst of 64 KB batches to 500 partitions", "MB/s", True),
         Figure("many", "stored_mb_s", "Until stored", "MB/s"),
         Figure("many", "bytes_per_byte", "Written per byte", "bytes"),
         Figure("quiet", "p99_ms", "A quiet client beside 32 producers, p99", "ms"),
@@ -78,7 +78,7 @@ BESIDE_KAFKA = {
         Figure("start", "start_ms", "Start to first acknowledged record", "ms", True),
         Figure("start", "rss_mib", "Idle memory (RSS)", "MiB", True),
         Figure("start", "restart_ms", "Restart after kill -9", "ms"),
-        Figure("failover", "longest_ms", "A producer's wait when one of three nodes dies", "ms", True),
+        Figure("failover", "longest_ms", "A producer's wait when one of three nodes is killed", "ms", True),
     ],
 }
 ALONE = {
