@@ -16,7 +16,7 @@ from browser import SCREENSHOTS, SIZES, BrowserTest, setUpModule  # noqa: F401
 from certificate_pages import Certificates  # noqa: F401
 from change_pages import Flow, Previews, Rights  # noqa: F401
 from tests.integration import tiered
-from tests.integration.console_client import AUTHORIZER, Node, SecuredCluster
+from tests.integration.console_client import AUTHORIZER, Console, Node, SecuredCluster
 from tests.integration.coordinator_failure_test import write_malformed
 from tests.integration.group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from tests.integration.load_views_test import SMALL, create_queue, make_dead_letters
@@ -319,6 +319,8 @@ class Failures(BrowserTest):
         cli(cluster, "group", "reset-offsets", "readers", "--topic", "single", "--to-earliest", "--execute")
         page = self.open(first)
         self.see("The cluster is healthy")
+        # The charts do not compare the brokers in the cluster's first sample.
+        wait_until(lambda: Console(first.admin).call("TopicStats")["brokers"].count(3) >= 2)
         third.kill()
         self.see("Broker 3 is down", "1 partition without a leader", "under-replicated")
         self.see("Voter 3 is lagging or down", "1 partition has no leader", "peak ≥")
