@@ -372,6 +372,9 @@ private:
         expect(moved == Offset{1}, 6, "a client's commit was replaced");
         const Offset offset = co_await committed(client, "pipeline");
         if (offset == kNoOffset) co_return Status();
+        // A failover gives the log start to a group whose first offset has not arrived.
+        if (is_switching_ && !has_copied_offset_ && offset == Offset{0}) co_return Status();
+        has_copied_offset_ = true;
         expect(outputs_.contains(offset), 6,
                fmt::format("the source never had the offset {}", offset.value()));
         CO_TRY(const Offset input, co_await highest_end(client, "in"));
@@ -720,6 +723,7 @@ private:
     int running_ = 0;
     bool is_working_ = true;
     bool is_switching_ = false;
+    bool has_copied_offset_ = false;
 };
 
 }  // namespace
