@@ -77,7 +77,9 @@ inline const std::vector<PlantedBug> kPlantedBugs = {
     // A share consumer acquires offsets whose records compaction has removed.
     {"deliver-compacted-offsets", {"quorum-mixed"}, {"is acquired, but not in its batch"}},
     // A segment takes direct writes before its name is durable.
-    {"direct-write-before-name", {"storage", "points"}, {kWrongAfterRestart}},
+    {"direct-write-before-name",
+     {"storage", "points"},
+     {kWrongAfterRestart, "segment files are missing or too short"}},
     // A segment takes direct writes although the journal has not announced them.
     {"direct-write-unannounced", {}, {}},
     // A replica deletes a local segment whose copy to the remote store has started, but not finished.
