@@ -35,8 +35,7 @@ class Scale(unittest.TestCase):
     def test_ten_times_the_versions_cost_about_ten_times_as_much(self):
         small, large = self.costs(10_000), self.costs(100_000)
         print({name: f"{small[name]:.2f} -> {large[name]:.2f}" for name in small})
-        # A list reads each version once, and only the small registry fits into the processor's cache.
-        for name, factor in {"load": 20, "MiB": 12, "register": 3, "list": 50}.items():
+        for name, factor in {"load": 20, "MiB": 12, "register": 3, "list": 25}.items():
             self.assertLess(large[name], factor * small[name], name)
 
     def test_three_thousand_clients_register_at_once(self):
