@@ -38,6 +38,14 @@ void fuzz_registry(std::span<const std::byte> input) {
             CHECK(is_applied, "the registry reads what it writes");
         }
     }
+    size_t counted = 0;
+    for (const registry::SubjectInfo& subject : state.subjects_from("")) {
+        for (const auto visibility : {registry::Visibility::live, registry::Visibility::deleted})
+            CHECK(subject.has(visibility) == (state.latest(subject.name, visibility) != nullptr),
+                  "a subject's counts match its versions");
+        counted += static_cast<size_t>(subject.live + subject.deleted);
+    }
+    CHECK(counted == state.version_count(), "every version is counted");
     for (const registry::VersionPtr& version : state.versions_from("")) {
         const std::string_view context = registry::context_of(version->subject);
         CHECK(state.find_id(context, version->id)->content == version->content,

@@ -140,6 +140,28 @@ class Api(RegistryCase):
             ("GET /config/:.c:s?defaultToGlobal=true", {"compatibilityLevel": "BACKWARD"}),
         )
 
+    def test_the_lists_follow_soft_and_permanent_deletes(self):
+        for subject in "a", "b", "c", "d":
+            self.assertEqual([self.register(subject, avro()), self.register(subject, avro("a"))], [1, 2])
+        self.expect(
+            ("DELETE /subjects/b/versions/2", 2),
+            ("DELETE /subjects/c", [1, 2]),
+            ("DELETE /subjects/d", [1, 2]),
+            ("DELETE /subjects/d?permanent=true", [1, 2]),
+            ("GET /subjects", ["a", "b"]),
+            ("GET /subjects?deleted=true", ["a", "b", "c"]),
+            ("GET /subjects?deletedOnly=true", ["c"]),
+            ("GET /subjects?subjectPrefix=b", ["b"]),
+        )
+        for query, versions in {
+            "": "a1 a2 b1",
+            "?latestOnly=true": "a2 b1",
+            "?deleted=true": "a1 a2 b1 b2 c1 c2",
+            "?deleted=true&latestOnly=true": "a2 b2 c2",
+        }.items():
+            listed = [f"{one['subject']}{one['version']}" for one in self.api(f"GET /schemas{query}")]
+            self.assertEqual(listed, versions.split(), query)
+
     def test_deletes_are_soft_and_then_permanent(self):
         self.assertEqual([self.register("s", avro()), self.register("s", avro("a"))], [1, 2])
         self.expect(

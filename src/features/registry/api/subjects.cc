@@ -20,25 +20,37 @@ namespace {
 constexpr int64_t kMaxListedSchemas = 1000;
 constexpr size_t kMaxListBytes = 32UZ * 1024 * 1024;
 
-/// The readable versions whose subjects match `subjectPrefix`, in order.
-std::vector<const Version*> matching_versions(const Call& call,
-                                              std::string_view default_prefix,
-                                              Visibility visibility,
-                                              bool only_latest) {
+/// The readable subjects that match `subjectPrefix` and have a visible version, in order.
+std::vector<const SubjectInfo*> matching_subjects(const Call& call,
+                                                  std::string_view default_prefix,
+                                                  Visibility visibility) {
     std::string prefix = call.parameter("subjectPrefix").value_or(std::string(default_prefix));
     const bool is_everywhere = prefix.starts_with(kAnyContext) && !call.request.context;
     if (prefix.starts_with(kAnyContext)) prefix.erase(0, kAnyContext.size());
     const std::string start = is_everywhere ? "" : qualified(call.context(), prefix);
+    std::vector<const SubjectInfo*> found;
+    for (const SubjectInfo& subject : call.state.subjects_from(start)) {
+        if (!subject.name.starts_with(start)) break;
+        const bool matches = is_everywhere ? unqualified(subject.name).starts_with(prefix)
+                                           : context_of(subject.name) == context_of(start);
+        if (matches && subject.has(visibility) && call.permissions.may_read(subject.name))
+            found.push_back(&subject);
+    }
+    return found;
+}
+
+std::vector<const Version*> listed_versions(const Call& call) {
+    const Visibility visibility = call.visibility();
+    const bool only_latest = call.flag("latestOnly");
     std::vector<const Version*> found;
-    for (const VersionPtr& version : call.state.versions_from(start)) {
-        const std::string& subject = version->subject;
-        if (!subject.starts_with(start)) break;
-        const bool matches = is_everywhere ? unqualified(subject).starts_with(prefix)
-                                           : context_of(subject) == context_of(start);
-        if (!matches || !is_visible(*version, visibility)) continue;
-        const bool is_repeated = !found.empty() && found.back()->subject == subject;
-        if (is_repeated && only_latest) found.pop_back();
-        if (is_repeated || call.permissions.may_read(subject)) found.push_back(version.get());
+    for (const SubjectInfo* const subject : matching_subjects(call, "", visibility)) {
+        if (only_latest) {
+            found.push_back(call.state.latest(subject->name, visibility));
+            continue;
+        }
+        for (const VersionPtr& version : call.state.versions(subject->name)) {
+            if (is_visible(*version, visibility)) found.push_back(version.get());
+        }
     }
     return found;
 }
@@ -76,10 +88,9 @@ void erase_subject_options(Call& call) {
 Body list_subjects(Call& call) {
     const Visibility visibility = call.visibility();
     std::vector<std::string_view> names;
-    for (const Version* const version : matching_versions(call, kAnyContext, visibility, true)) {
-        if (visibility != Visibility::deleted ||
-            call.state.latest(version->subject, Visibility::live) == nullptr)
-            names.emplace_back(version->subject);
+    for (const SubjectInfo* const subject : matching_subjects(call, kAnyContext, visibility)) {
+        if (visibility != Visibility::deleted || !subject->has(Visibility::live))
+            names.emplace_back(subject->name);
     }
     return call.page.list(names);
 }
@@ -88,8 +99,7 @@ Body list_schemas(Call& call) {
     call.page.limit = std::min(call.page.limit, kMaxListedSchemas);
     JsonWriter out;
     out.open('[');
-    for (const Version* const version :
-         matching_versions(call, "", call.visibility(), call.flag("latestOnly"))) {
+    for (const Version* const version : listed_versions(call)) {
         if (!call.page.takes()) continue;
         if (out.written().size() > kMaxListBytes)
             return api_error(422, "The list is too large: pass a lower limit");

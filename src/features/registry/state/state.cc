@@ -170,6 +170,17 @@ void State::put_context(ContextInfo context) {
     if (contexts_.size() != count) bytes_ += bytes;
 }
 
+void State::count_version(const Version& version, int32_t change) {
+    const size_t bytes = kEntryOverhead + version.subject.size();
+    const SubjectInfo* const known = subjects_.find(version.subject);
+    SubjectInfo subject = known == nullptr ? SubjectInfo{version.subject} : *known;
+    if (known == nullptr) bytes_ += bytes;
+    (version.is_deleted ? subject.deleted : subject.live) += change;
+    if (subject.has(Visibility::all)) return subjects_.put(std::move(subject));
+    subjects_.erase(version.subject);
+    bytes_ -= bytes;
+}
+
 void State::count_guid(const Version& version, int32_t change) {
     const GuidUse* const known = by_guid_.find({version.guid, version.id});
     const int32_t count = (known == nullptr ? 0 : known->count) + change;
@@ -198,6 +209,7 @@ bool State::put(Version version) {
         bytes_ += added->content->memory_size();
     }
     by_subject_.put(added);
+    count_version(*added, 1);
     by_id_.put(added);
     for (const SchemaReference& reference : added->content->references)
         referrers_.put({qualified(context, reference.subject), reference.version, added});
@@ -212,6 +224,7 @@ void State::erase(Text subject, int32_t number) {
     const VersionPtr version = *found;
     const Text context = context_of(version->subject);
     by_subject_.erase(subject_key(version));
+    count_version(*version, -1);
     by_id_.erase(id_key(version));
     for (const SchemaReference& reference : version->content->references)
         referrers_.erase(

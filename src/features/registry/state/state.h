@@ -49,6 +49,18 @@ inline bool is_visible(const Version& version, Visibility visibility) {
            version.is_deleted == (visibility == Visibility::deleted);
 }
 
+/// A subject, and how many versions it has.
+struct SubjectInfo {
+    std::string name;
+    int32_t live = 0;
+    int32_t deleted = 0;
+
+    [[nodiscard]] bool has(Visibility visibility) const {
+        return (live > 0 && visibility != Visibility::deleted) ||
+               (deleted > 0 && visibility != Visibility::live);
+    }
+};
+
 enum class OptionKind : uint8_t { config, mode };
 
 /// The config or the mode of a subject or a context.
@@ -91,6 +103,7 @@ class State {
     using IdKey = std::tuple<int64_t, Text, int, Text, int32_t>;
 
     static VersionKey subject_key(const VersionPtr& v) { return v->key(); }
+    static Text name_key(const SubjectInfo& subject) { return subject.name; }
     static IdKey id_key(const VersionPtr& v) {
         return {v->id, context_of(v->subject), v->is_deleted, v->subject, v->number};
     }
@@ -111,6 +124,7 @@ class State {
     }
 
     SnapshotSet<VersionPtr, subject_key> by_subject_;
+    SnapshotSet<SubjectInfo, name_key> subjects_;
     SnapshotSet<VersionPtr, id_key, id_rank> by_id_;
     SnapshotSet<GuidUse, guid_key, guid_rank> by_guid_;
     SnapshotSet<Referrer, referrer_key> referrers_;
@@ -122,6 +136,7 @@ class State {
 
     [[nodiscard]] ContextInfo context_info(Text name) const;
     void put_context(ContextInfo context);
+    void count_version(const Version& version, int32_t change);
     void count_guid(const Version& version, int32_t change);
 
 public:
@@ -135,6 +150,8 @@ public:
     /// An estimate.
     [[nodiscard]] size_t memory_size() const { return bytes_; }
 
+    /// Those with a version, in ascending order from this name on.
+    [[nodiscard]] auto subjects_from(Text name) const { return subjects_.from(name); }
     /// In ascending order, with the deleted ones.
     [[nodiscard]] auto versions(Text subject) const {
         return by_subject_.range({subject, 0}, {subject, INT64_MAX});
