@@ -75,12 +75,13 @@ Task<Status> raise_guard(DirectorySync& syncs, std::string directory, Buffer cat
     const OpenOptions options{.write = true, .create = true, .truncate = true};
     CO_TRY(const auto barrier, co_await files.open(barrier_path(directory), options));
     CO_TRY_STATUS(co_await barrier->write(0, Buffer::copy_of(kBarrierText)));
-    CO_TRY_STATUS(co_await barrier->truncate(kBarrierBytes));
     co_return co_await sync_barrier(syncs, std::move(directory));
 }
 
 Task<Status> sync_barrier(DirectorySync& syncs, std::string directory) {
-    CO_TRY_STATUS(co_await syncs.sync_file(barrier_path(directory)));
+    const OpenOptions options{.write = true};
+    CO_TRY(const auto barrier, co_await syncs.files().open(barrier_path(directory), options));
+    CO_TRY_STATUS(co_await syncs.resize_and_sync(*barrier, kBarrierBytes));
     co_return co_await syncs.sync_folder(join_path(directory, kBarrierFolder));
 }
 

@@ -43,7 +43,7 @@ Task<Result<Guard>> find_guard(FileSystem& files,
 /// Makes the guard durable, with `catalogue` as its recovered catalogue. The folder must hold no journal.
 Task<Status> raise_guard(DirectorySync& syncs, std::string directory, Buffer catalogue);
 /// For a guard that a start has found, before a journal is written: the process that raised it may have been killed
-/// before its last syncs.
+/// before its last syncs. If one of them failed, only the page cache has the barrier's size, so this sets it again.
 Task<Status> sync_barrier(DirectorySync& syncs, std::string directory);
 /// Copies the shards' catalogues to the hidden names that they have after a clean shutdown.
 Task<Status> keep_catalogues(DirectorySync& syncs, std::string directory);

@@ -172,6 +172,23 @@ TEST(Guard, OutlastsAPowerCutWhereverItsFirstStartWasKilled) {
     }
 }
 
+/// The page cache still shows the barrier, and its next sync succeeds without writing it.
+TEST(Guard, OutlastsAPowerCutAfterItsFirstSyncHasFailed) {
+    CopiedDirectory node;
+    const std::string barrier = join_path(kDirectory, kBarrierFolder) + "/partition.metadata";
+    node.bench.disk().plan({.of_file = true,
+                            .file_kind = FileOp::Kind::sync,
+                            .name_kind = FileSystemOp::Kind::open,
+                            .path = barrier,
+                            .error = ErrorCode::io_error});
+    ASSERT_FALSE(node.bench.run(node.boot()));
+    node.kill();
+    node.start();
+    node.write(1);
+    node.power_cut(sim::Survival{.kind = sim::Survival::Kind::nothing});
+    EXPECT_EQ(node.bench.disk().contents(barrier).value_or("").size(), 65'537U);
+}
+
 TEST(Guard, AStartWithoutTheFolderOfTheJournalsIsRefused) {
     CopiedDirectory node;
     node.start();
