@@ -470,6 +470,7 @@ Task<Status> load_from_files(LoadingLog& log,
     CO_TRY(const Offset log_end, co_await load_segments(log, found, plan));
     log.set_ends(found, log_end);
     CO_TRY_STATUS(co_await complete_epochs(log, std::move(epoch_file), plan.rebuilds_epochs));
+    if (!plan.has_unchecked_epochs) log.epochs.set_certain(true);
     CO_TRY_STATUS(co_await sort_out_snapshots(log, std::move(listing.snapshots)));
     CO_TRY_STATUS(co_await rebuild_producers(log.files, log.reader));
     co_return restore_lost_state(log, found, gaps);

@@ -252,6 +252,30 @@ TEST(Restart, ARaisedEpochBeforeAReplayedTruncationIsCorruption) {
     EXPECT_TRUE(values[1].starts_with("<" + path + " at ")) << values[1];
 }
 
+/// The replayed truncation outdates the snapshot, and the load does not scan the first segment.
+TEST(Restart, AnEpochBetweenThoseOfItsNeighborsIsCorruptionIfTheCatalogueHasAnother) {
+    StoreBench bench(1, forgetful_settings());
+    const uint64_t batch_bytes = make_batch(bench.codecs, "one").size();
+    bench.config.segment_bytes = static_cast<int32_t>(3 * batch_bytes);
+    bench.start();
+    Log& log = bench.create("t");
+    bench.epoch = LeaderEpoch{1};
+    append_durably(bench, log, {"one", "two"});
+    bench.epoch = LeaderEpoch{20};
+    append_durably(bench, log, {"six", "ten", "ten", "ten"});
+    forget(bench);
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{5})));
+    append_durably(bench, *bench.find("other"), {"something"});
+    bench.kill();
+    const std::string path = kDirectory + "/t-0/00000000000000000000.log";
+    ASSERT_TRUE(bench.bench.disk().flip_bit(path, batch_bytes + batch_layout::kLeaderEpoch + 3, 3));
+    bench.start();
+    const Values values = bench.values(*bench.find("t"));
+    ASSERT_EQ(values.size(), 2U);
+    EXPECT_TRUE(values[1].starts_with("<" + path + " at ")) << values[1];
+    EXPECT_EQ(bench.values(*bench.find("t"), Offset{2}), (Values{"six", "ten", "ten"}));
+}
+
 /// Nothing contradicts the raised epoch of the last batch until a leader writes an older one.
 TEST(Restart, ARaisedEpochThatWasNotDetectedDoesNotHideLaterRecords) {
     StoreBench bench;
