@@ -10,6 +10,7 @@
 #include "storage/directory/case_probe.h"
 #include "storage/directory/kept_folder.h"
 #include "storage/disk/offset_checkpoint.h"
+#include "storage/load/folder_listing.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -131,7 +132,11 @@ Task<Result<ReplayedFile*>> LogReplay::open(SegmentPosition needed) {
         needed.bytes > 0 ||
         (context_.is_guarded && plan_.log().segments().at(needed.base).has_direct_bytes());
     const Status opened = co_await file.open(/*may_create=*/!lacks_bytes);
-    const bool is_absent = !opened && lacks_bytes && opened.error().code == ErrorCode::not_found;
+    bool is_absent = !opened && lacks_bytes && opened.error().code == ErrorCode::not_found;
+    const bool is_suspect = file.size() < needed.bytes || file.size() == kPlaceholderText.size();
+    if (opened && lacks_bytes && is_suspect && context_.is_guarded) {
+        CO_TRY(is_absent, co_await stands_for_missing_records(files_, path, file.size()));
+    }
     if (is_absent && context_.is_guarded) {
         segments_.erase(needed.base);
         absent_.insert(needed.base);
@@ -198,14 +203,24 @@ Task<Status> LogReplay::finish() {
     co_return Status();
 }
 
+/// If the last segment is absent, a load may have added segments up to the log end.
+Task<Result<bool>> LogReplay::is_foreign(Offset base) {
+    if (!plan_.is_foreign(base)) co_return false;
+    const LogShape& shape = plan_.log().shape();
+    if (!context_.is_guarded || base > shape.end()) co_return true;
+    CO_TRY(const ReplayedFile* const tail, co_await open(shape.tail()));
+    co_return tail != nullptr;
+}
+
 Task<Status> LogReplay::remove_outdated() {
     CO_TRY(std::vector<DirectoryEntry> entries, co_await files_.list(path_));
     std::vector<std::string> listing;
     for (DirectoryEntry& entry : entries) {
         if (entry.is_directory) continue;
-        const auto base = parse_offset_file(entry.name, kLogSuffix);
-        if (base && plan_.is_foreign(*base))
-            co_return foreign_bytes(join_path(path_, entry.name), 0);
+        if (const auto base = parse_offset_file(entry.name, kLogSuffix)) {
+            CO_TRY(const bool is_refused, co_await is_foreign(*base));
+            if (is_refused) co_return foreign_bytes(join_path(path_, entry.name), 0);
+        }
         listing.push_back(std::move(entry.name));
     }
     std::optional<Offset> first_written;

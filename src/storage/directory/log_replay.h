@@ -53,6 +53,7 @@ private:
     /// The open file of a segment that has at least the bytes up to `needed`. Null: the segment is absent.
     Task<Result<ReplayedFile*>> open(SegmentPosition needed);
     Task<Status> check_tail(ReplayedFile& file, uint64_t end) const;
+    Task<Result<bool>> is_foreign(Offset base);
     Task<Status> remove_outdated();
 
     ReplayContext& context_;

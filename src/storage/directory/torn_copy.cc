@@ -13,6 +13,7 @@
 
 #include "ottla/fan_out.h"
 #include "records/batch.h"
+#include "storage/load/folder_listing.h"
 #include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/piece_check.h"
@@ -62,13 +63,19 @@ Task<Status> check_sizes(FileSystem& files, const FoundLog& log, bool is_known_c
         const auto status = co_await files.status(path);
         if (!status && status.error().code != ErrorCode::not_found)
             co_return std::unexpected(status.error());
-        if (!status && is_known_copy && (has_older_segment || base == sizes.rbegin()->first))
-            co_return torn(path, "is missing");
-        if (status && status->size < bytes) {
-            co_return torn(path, fmt::format("has only {} bytes, but its catalogue entry has {}",
-                                             status->size, bytes));
+        const bool is_there = status && status->size >= bytes;
+        if (status && !is_there) {
+            CO_TRY(const bool is_missing,
+                   co_await stands_for_missing_records(files, path, status->size));
+            if (!is_missing) {
+                co_return torn(path,
+                               fmt::format("has only {} bytes, but its catalogue entry has {}",
+                                           status->size, bytes));
+            }
         }
-        has_older_segment = has_older_segment || status.has_value();
+        if (!is_there && is_known_copy && (has_older_segment || base == sizes.rbegin()->first))
+            co_return torn(path, "is missing");
+        has_older_segment = has_older_segment || is_there;
     }
     co_return Status();
 }
@@ -86,10 +93,13 @@ Task<Status> check_contents(FileSystem& files, const FoundLog& log) {
         if (!end || *end <= log.log_start || is_old) continue;
         const std::string path = join_path(folder_of(log), offset_file_name(bases[i], kLogSuffix));
         CO_TRY(const ValidPrefix valid, co_await find_valid_prefix(files, path, bases[i]));
-        if (valid.rest == ValidPrefix::Rest::unwritten && valid.end < *end) {
-            co_return torn(path, fmt::format("lacks the records from offset {} on, at byte {}",
-                                             valid.end.value(), valid.bytes));
-        }
+        if (valid.rest != ValidPrefix::Rest::unwritten || valid.end >= *end) continue;
+        CO_TRY(const FileStatus status, co_await files.status(path));
+        CO_TRY(const bool is_missing,
+               co_await stands_for_missing_records(files, path, status.size));
+        if (is_missing) continue;
+        co_return torn(path, fmt::format("lacks the records from offset {} on, at byte {}",
+                                         valid.end.value(), valid.bytes));
     }
     co_return Status();
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "records/batch.h"
 #include "storage/flush/segment_swap.h"
 #include "storage/load/missing_records.h"
 #include "storage/segment/atomic_file.h"
@@ -56,6 +57,16 @@ bool is_of_swap(const DirectoryEntry& entry) {
 }
 
 }  // namespace
+
+Task<Result<bool>> stands_for_missing_records(FileSystem& files, std::string path, uint64_t size) {
+    constexpr uint64_t kMaxFillerBytes = 1024ULL * 1024;
+    if (size == 0 || size > kMaxFillerBytes) co_return false;
+    CO_TRY(const Buffer bytes, co_await read_file(files, path, size));
+    BatchCursor cursor(bytes.span(), BatchCursor::Crc::check);
+    BatchStep step = cursor.next();
+    while (step == BatchStep::batch && cursor.batch().record_count() == 0) step = cursor.next();
+    co_return step == BatchStep::end || bytes.text() == kPlaceholderText;
+}
 
 Task<Result<FolderListing>> list_log_folder(DirectoryContext& directory, std::string path) {
     FileSystem& files = directory.files();

@@ -2,6 +2,7 @@
 // What the folder of a log has when the log is loaded. Listing it opens no file, except one that may be a placeholder.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,10 @@ namespace ottla::storage {
 
 /// The content of a segment that stands for missing records. It is too short for a batch, so every reader fails on it.
 inline constexpr std::string_view kPlaceholderText = "The records of this segment are missing.\n";
+
+/// Whether the segment file, which has `size` bytes, is what a load writes for missing records: a placeholder, or only
+/// empty batches. A load runs before the old journals and catalogues are retired, so a start may find both.
+Task<Result<bool>> stands_for_missing_records(FileSystem& files, std::string path, uint64_t size);
 
 struct FolderListing {
     /// In order.

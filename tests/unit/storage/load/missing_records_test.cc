@@ -293,6 +293,65 @@ TEST(MissingRecords, AReplayDoesNotBeginASegmentThatItCannotFinish) {
     EXPECT_EQ(missing->end, end);
 }
 
+TEST(MissingRecords, AKillBeforeTheCatalogueIsRetiredDoesNotRefuseTheDirectory) {
+    for (const size_t from_last : {0UZ, 1UZ}) {
+        StoppedLog bench(false);
+        const size_t index = bench.last() - from_last;
+        bench.remove(bench.file(index, "."));
+        ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
+        bench.kill();
+        ASSERT_NO_FATAL_FAILURE(bench.start());
+        bench.expect_missing(bench.bases[index], bench.bases[index + 1]);
+    }
+}
+
+/// The second start is killed after its load, so the third one replays the same journal.
+void expect_replay_over_loaded_gap(bool is_truncated, bool is_accepted, Offset start) {
+    DamageBench bench;
+    bench.config.segment_bytes = 1 << 20;
+    bench.config.deletes = false;
+    bench.settings = forgetful_settings();
+    bench.settings.checkpoint_interval = std::chrono::hours(1);
+    bench.start();
+    Log& log = bench.create("t");
+    bench.fill(log, 10);
+    test::forget(bench);
+    ASSERT_TRUE(log.delete_before(start));
+    if (is_truncated) ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{12})));
+    bench.fill(log, 2);
+    const Offset end = log.log_end();
+    bench.kill();
+    ASSERT_TRUE(bench.bench.disk().unlink(bench.path_of(offset_file_name(Offset{0}, kLogSuffix))));
+    // The only replica accepts the loss at every start.
+    const std::string accept_loss = bench.path_of(std::string(kAcceptLossFile));
+    if (is_accepted) bench.bench.disk().put(accept_loss, "");
+    ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
+    bench.kill();
+
+    if (is_accepted) bench.bench.disk().put(accept_loss, "");
+    ASSERT_NO_FATAL_FAILURE(bench.start());
+    Log& found = *bench.find("t");
+    EXPECT_EQ(found.log_start(), start);
+    EXPECT_EQ(found.log_end(), end);
+    const auto missing = missing_records(found);
+    ASSERT_EQ(missing.has_value(), !is_accepted);
+    if (missing) EXPECT_EQ(std::pair(missing->first, missing->end), std::pair(start, end));
+    append_durably(bench, found, {"more"});
+    EXPECT_EQ(bench.values(found, end), Values{"more"});
+}
+
+TEST(MissingRecords, AKillBeforeTheJournalIsRetiredDoesNotRefuseTheDirectory) {
+    for (const bool is_truncated : {false, true}) {
+        for (const bool is_accepted : {false, true}) {
+            for (const Offset start : {Offset{0}, Offset{3}}) {
+                SCOPED_TRACE(fmt::format("truncated {}, accepted {}, start {}", is_truncated,
+                                         is_accepted, start.value()));
+                expect_replay_over_loaded_gap(is_truncated, is_accepted, start);
+            }
+        }
+    }
+}
+
 TEST(MissingRecords, ATieredLogMovesOnlyItsLocalStart) {
     StoppedLog bench;
     bench.config.tiering.is_enabled = true;
