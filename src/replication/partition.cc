@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "replication/remote_gap.h"
+#include "storage/load/missing_records.h"
 #include "storage/segment/producer_state.h"
 #include "storage/state/producer_batches.h"
 
@@ -343,6 +344,8 @@ void Partition::note_high_watermark(Offset end) {
     if (surroundings_.witness == nullptr || end <= log_.log_start()) return;
     // A restarted leader's high watermark may lie in a gap that compaction left, where a copy knows no epochs.
     if (config_.log.compacts && !replicas_.is_leading() && end < log_.durable_end()) return;
+    const auto missing = storage::missing_records(log_);
+    if (missing && !missing->has_known_epochs && end <= missing->end) return;
     surroundings_.witness->records_committed(witnessed(), end, log_.epoch_at(end - 1));
 }
 

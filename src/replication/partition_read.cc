@@ -161,6 +161,7 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         if (refused != ErrorCode::none) return {.error = refused};
     }
     FetchAnswer answer;
+    const auto missing = is_follower ? storage::missing_records(log_) : std::nullopt;
     if (ask.last_fetched_epoch != kNoLeaderEpoch &&
         !surroundings_.terms.faults.planted("ignore-divergence")) {
         const storage::EpochEnd known = log_.end_offset_for_epoch(ask.last_fetched_epoch);
@@ -168,6 +169,10 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         if (known.end == kNoOffset || ask.from < log_.log_start()) {
             return {.error = ErrorCode::offset_out_of_range};
         }
+        // The follower's epoch may be that of the missing records, and then it must not truncate them.
+        if (known.epoch < ask.last_fetched_epoch && missing && !missing->has_known_epochs &&
+            known.end <= missing->end)
+            return {.error = ErrorCode::kafka_storage_error};
         if (known.epoch < ask.last_fetched_epoch || known.end < ask.from) answer.diverging = known;
     }
     if (!answer.diverging) {
@@ -175,7 +180,6 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
             return {.error = ErrorCode::offset_out_of_range};
         }
         // A follower could not get past them, and must not drop its own copy for this one (leader_check.h).
-        const auto missing = is_follower ? storage::missing_records(log_) : std::nullopt;
         if (missing && ask.from < missing->end) return {.error = ErrorCode::kafka_storage_error};
         // Who does not tell where its log starts has lost its place, and nothing before `from` yet.
         const bool has_place = is_follower && ask.replica_log_start != kNoOffset;

@@ -224,6 +224,10 @@ std::optional<MissingRecords> missing_records(Log& log) {
             continue;
         missing = {missing ? missing->first : range.first, range.end};
     }
+    if (!missing) return missing;
+    const LeaderEpochs& epochs = state.epochs().table();
+    const Offset last = missing->end - 1;
+    missing->has_known_epochs = epochs.epoch_at(last) != kNoLeaderEpoch && !epochs.doubts(last);
     return missing;
 }
 

@@ -123,10 +123,12 @@ private:
         const std::shared_ptr<Segment> segment = log_.segments[index];
         const Status loaded = co_await segment->load();
         if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
-        if (content == ListedSegment::Content::placeholder)
-            log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
+        const bool is_missing = content == ListedSegment::Content::placeholder;
+        if (is_missing) log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
         if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(index, loaded.error()));
-        if (plan_.has_unchecked_epochs) log_.epochs.loading().doubt_below(limit_of(index));
+        if (plan_.has_unchecked_epochs ||
+            (is_missing && limit_of(index) > plan_.verified_epochs_end))
+            log_.epochs.loading().doubt_below(limit_of(index));
         if (index + 1 == log_.segments.size()) CO_TRY_STATUS(co_await find_end());
         const bool may_lack = co_await may_lack_aborts(*segment);
         if (may_lack) segment->indexes().set_lacks_transactions(true);

@@ -19,6 +19,8 @@ inline constexpr std::string_view kAcceptLossFile = "accept-loss";
 struct MissingRecords {
     Offset first{0};
     Offset end{0};
+    /// False: a leader epoch may have begun among them that only their batches had.
+    bool has_known_epochs = true;
 };
 
 /// It takes constant time if the log has no damage.

@@ -22,7 +22,7 @@ namespace ottla::storage {
 struct EpochStart {
     LeaderEpoch epoch;
     Offset start;
-    /// Only Kafka's file says so, which has no checksum: nobody compared it with the batches.
+    /// Nobody compared it with the batches: only Kafka's file, which has no checksum, says so, or the batches are missing.
     bool unchecked = false;
     auto operator<=>(const EpochStart&) const = default;
 };

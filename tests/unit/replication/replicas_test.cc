@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stories of one partition and its replicas.
 #include "tests/unit/replication/replicas_bench.h"
+#include "tests/unit/storage/restart_bench.h"
 
 namespace ottla::replication::test {
 namespace {
@@ -186,6 +187,35 @@ TEST_F(ReplicasTest, SeveralEpochsOfDivergenceAreTakenBackStepByStep) {
     const Values kept{"common", "of 2", "of 2 again", "of 2, at last"};
     EXPECT_EQ(values(1), kept);
     EXPECT_EQ(values(3), kept);
+}
+
+/// The second epoch began after the last checkpoint, so only the removed segment had it.
+TEST_F(ReplicasTest, ALeaderThatHasLostAnEpochWithItsSegmentMakesNoFollowerTruncate) {
+    for (const char* const value : {"a", "b"}) {
+        lead(1, {1, 2, 3});
+        append(value);
+        catch_up(2);
+        catch_up(3);
+        if (at(1).log->log_end() == Offset{1}) storage::test::forget(at(1).bench);
+    }
+    at(1).close();
+    at(1).bench.kill();
+    ASSERT_TRUE(at(1).bench.bench.disk().unlink(storage::test::kDirectory +
+                                                "/t-0/00000000000000000000.log"));
+    for (int starts = 0; starts < 2; ++starts) {
+        at(1).open();
+        lead(1, {1, 2, 3});
+        EXPECT_EQ(fetch(2).error, ErrorCode::kafka_storage_error);
+        ASSERT_EQ(values(2), (Values{"a", "b"}));
+        storage::test::checkpoint(at(1).bench);
+        at(1).close();
+        at(1).bench.kill();
+    }
+    at(1).open();
+    ASSERT_TRUE(at(1).bench.bench.run(at(1).log->truncate_to(Offset{0})));
+    lead(2, {2, 3});
+    catch_up(1);
+    EXPECT_EQ(values(1), (Values{"a", "b"}));
 }
 
 TEST_F(ReplicasTest, AFollowerBelowTheLeadersStartBeginsAnewWithTheBatchThatHoldsIt) {
