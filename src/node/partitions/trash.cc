@@ -189,7 +189,8 @@ std::optional<IdleLog> Trash::idle_log(const Key& key) const {
         return std::nullopt;
     const Entry& entry = found->second;
     return IdleLog{entry.log, entry.serial,
-                   entry.details.transform([](const Details& one) { return one.log; })};
+                   entry.details.transform([](const Details& one) { return one.log; }),
+                   entry.details ? entry.details->record_bytes : 0};
 }
 
 void Trash::relocate(const Key& key, const std::string& target) {
@@ -237,7 +238,8 @@ Task<Status> Trash::read_details(Key key) {
          .end_offset = log.end.value_or(kNoOffset).value(),
          .has_remote_part = log.tiered_start.has_value(),
          .is_complete = log.end.has_value() && !content->is_stub && !content->lacks_records},
-        content->is_stub};
+        content->is_stub,
+        content->record_bytes};
     co_return Status();
 }
 

@@ -88,6 +88,7 @@ private:
         WallTime since;
         ListedLog log;
         bool is_stub = false;
+        uint64_t record_bytes = 0;
     };
     struct Entry {
         storage::KeptLog log;

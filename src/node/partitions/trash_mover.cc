@@ -24,7 +24,7 @@ constexpr Duration kMovePassInterval = std::chrono::seconds(1);
 constexpr BackoffPolicy kMoveBackoff{std::chrono::seconds(4), std::chrono::seconds(30)};
 
 bool is_same_log(const IdleLog& one, const IdleLog& other) {
-    return one.listed && other.listed && one.listed->bytes == other.listed->bytes &&
+    return one.listed && other.listed && one.record_bytes == other.record_bytes &&
            one.listed->last_epoch == other.listed->last_epoch &&
            one.listed->end_offset == other.listed->end_offset;
 }

@@ -35,6 +35,7 @@ struct IdleLog {
     uint64_t serial = 0;
     /// Nothing until its files have been read.
     std::optional<protocol::DescribeLogDirsResponse::OttlaTrashLog> listed;
+    uint64_t record_bytes = 0;
 };
 
 class TrashMover {

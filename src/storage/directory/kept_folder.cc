@@ -51,16 +51,13 @@ Task<Status> put_entry(LogInstance& log, std::string name, CatalogueEntry entry)
     co_return co_await log.directory().files().put(log.state().path_of(name), writer.finish());
 }
 
-/// A file that is longer than recorded lacks nothing: a power cut can undo trim_kept_log.
-bool is_incomplete(const FoundLog& log, std::vector<ListedSegment> files) {
-    std::span<const SegmentEntry> recorded;
-    if (log.entry != nullptr) recorded = log.entry->segments;
-    for (ListedSegment& file : files) {
-        const auto one = std::ranges::lower_bound(recorded, file.base, {}, &SegmentEntry::base);
-        if (one != recorded.end() && one->base == file.base)
-            file.bytes = std::min(file.bytes, one->bytes);
-    }
-    return plan_load(log, files).source == LoadPlan::Source::incomplete_files;
+/// A file may be longer than recorded, because a power cut can undo trim_kept_log.
+uint64_t record_bytes_of(const FoundLog& log, const ListedSegment& file) {
+    if (log.entry == nullptr) return file.bytes;
+    const std::vector<SegmentEntry>& recorded = log.entry->segments;
+    const auto one = std::ranges::lower_bound(recorded, file.base, {}, &SegmentEntry::base);
+    return one != recorded.end() && one->base == file.base ? std::min(file.bytes, one->bytes)
+                                                           : file.bytes;
 }
 
 Task<Status> flush_with_manifest(LogInstance& log, KeptLog kept) {
@@ -163,6 +160,7 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
         if (base) content.bytes += status.size;
         if (base) segments.push_back({.base = *base, .bytes = status.size});
     }
+    content.record_bytes = content.bytes;
     // Kafka's own stray logs have no manifest.
     if (content.since == kNoTimestamp && kept.reason == KeepReason::deleted)
         co_return fail(ErrorCode::not_found, path + " is being removed");
@@ -185,7 +183,12 @@ Task<Result<KeptContent>> read_kept_log(FileSystem& files, KeptLog kept) {
     // An older release leaves the list of an earlier deletion in the folder.
     if (listed && listed->whole && listed->instance == entry->instance && listed->end == log.end)
         log.entry = std::make_shared<const CatalogueEntry>(*std::move(listed));
-    content.lacks_records = is_incomplete(log, std::move(segments));
+    content.record_bytes = 0;
+    for (ListedSegment& file : segments) {
+        file.bytes = record_bytes_of(log, file);
+        content.record_bytes += file.bytes;
+    }
+    content.lacks_records = plan_load(log, segments).source == LoadPlan::Source::incomplete_files;
     // A load from the files also verifies the last batches, which nothing has checked while the log was kept.
     if (!content.lacks_records) log.entry.reset();
     co_return content;

@@ -263,6 +263,20 @@ TEST(MissingRecords, ASegmentThatIsRemovedInTheTrashIsMissingAfterTheRestore) {
     }
 }
 
+TEST(MissingRecords, ReservedSpaceInTheTrashDoesNotCountAsRecords) {
+    StoppedLog bench;
+    const KeptLog kept = remove_in_trash(bench, 0);
+    const auto read = [&] {
+        return bench.bench.run(read_kept_log(bench.ports().files, kept)).value();
+    };
+    const uint64_t trimmed = read().bytes;
+    const std::string last =
+        join_path(kept_path(kept), offset_file_name(bench.bases[bench.last()], kLogSuffix));
+    bench.bench.disk().put(last, bench.contents(last) + std::string(4096, '\0'));
+    EXPECT_EQ(read().bytes, trimmed + 4096);
+    EXPECT_EQ(read().record_bytes, trimmed);
+}
+
 TEST(MissingRecords, TheSoleCopyLeavesTheTrashWithWhatItHas) {
     for (const size_t index : {0UZ, 2UZ}) {
         StoppedLog bench;
