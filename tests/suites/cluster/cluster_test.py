@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes lose any one of them, and nobody loses a record."""
+import contextlib
 import os
 import random
 import subprocess
@@ -100,22 +101,24 @@ class Loss(unittest.TestCase):
     def test_librdkafka_does_not_notice(self):
         """kcat writes lines while every node is killed once; each is there, once and in order."""
         lines = 4_000
-        words = ["kcat", "-P", "-b", self.cluster.bootstrap, "-t", self.topic, "-p", "0", "-X", "enable.idempotence=true",
-                 "-X", "acks=all", "-X", "linger.ms=5"]
+        # librdkafka counts a broker as down until it needs that broker again. Without -E, kcat ends once all have been.
+        words = ["kcat", "-P", "-E", "-b", self.cluster.bootstrap, "-t", self.topic, "-p", "0",
+                 "-X", "enable.idempotence=true", "-X", "acks=all", "-X", "linger.ms=5"]
         for writer in self.writers:
             writer.finish()
         self.writers = []
         with tempfile.TemporaryFile() as told:
             producer = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=told, stderr=subprocess.STDOUT)
             began = time.monotonic()
-            for number in range(lines):
-                producer.stdin.write(b"line %d\n" % number)
-                producer.stdin.flush()
-                time.sleep(0.002)
-                if number % 1200 == 600:
-                    node = self.cluster.nodes[number // 1200 % 3]
-                    node.restart("kill")
-            producer.stdin.close()
+            # If kcat ends early, its output says why.
+            with contextlib.suppress(BrokenPipeError), producer.stdin:
+                for number in range(lines):
+                    producer.stdin.write(b"line %d\n" % number)
+                    producer.stdin.flush()
+                    time.sleep(0.002)
+                    if number % 1200 == 600:
+                        node = self.cluster.nodes[number // 1200 % 3]
+                        node.restart("kill")
             code = producer.wait(60)
             told.seek(0)
             self.assertEqual(code, 0, told.read().decode(errors="replace"))
