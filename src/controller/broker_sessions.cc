@@ -99,6 +99,9 @@ void BrokerSessions::heard(BrokerId id, BrokerEpoch epoch, const Sign& sign) {
     const bool was_away = (session.heard || session.calls_everybody) && silence > kFirstCall;
     if (was_away) session.settled = now_ + kMaxRetransmission;
     session.last = sign;
+    const auto is_slow = [](const DiskSpeed& disk) { return disk.slow_commit_ms > 0; };
+    session.slow_since = session.slow_since.value_or(now_);
+    if (std::ranges::none_of(sign.disk_speeds, is_slow)) session.slow_since.reset();
     if (!sign.in_this_process) note_remote_call(session);
     session.heard = now_;
     session.closed.reset();
@@ -274,6 +277,11 @@ std::span<const DiskSpeed> BrokerSessions::disk_speeds(const metadata::Broker& b
     const Session* const session = find(broker);
     if (session == nullptr) return {};
     return session->last.disk_speeds;
+}
+
+Duration BrokerSessions::slow_for(const metadata::Broker& broker) const {
+    const Session* const session = find(broker);
+    return session != nullptr && session->slow_since ? now_ - *session->slow_since : Duration();
 }
 
 bool BrokerSessions::may_hand_over(const metadata::Broker& broker) const {

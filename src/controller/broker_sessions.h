@@ -103,6 +103,8 @@ public:
 
     /// By its last heartbeat, which is current only if it `is_heard`.
     [[nodiscard]] std::span<const DiskSpeed> disk_speeds(const metadata::Broker& broker) const;
+    /// For how long its heartbeats have reported a slow disk.
+    [[nodiscard]] Duration slow_for(const metadata::Broker& broker) const;
 
     /// It takes part in handovers (handovers.h), or has not been heard in this term and so may.
     [[nodiscard]] bool may_hand_over(const metadata::Broker& broker) const;
@@ -130,6 +132,7 @@ private:
         /// When it first asked to stop, or last gave up a role.
         std::optional<Instant> leaving;
         Sign last;
+        std::optional<Instant> slow_since;
         Rhythm rhythm;
         /// It called this controller when another one was in office. If it declares its timing, it keeps doing so.
         bool calls_everybody = false;

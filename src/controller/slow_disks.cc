@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
@@ -22,10 +23,14 @@ namespace {
 
 /// The commits of other brokers are shorter than the slow disk's by this factor, or all storage is slow.
 constexpr int64_t kMinSpeedRatio = 4;
+/// A broker that had nothing to write when all storage turned slow looks fast for up to two of its reports.
+constexpr Duration kMinWaitOnTie = std::chrono::seconds(1);
 
 /// Whether at least half of the other brokers that write have only much faster disks. One broker of many would not
 /// do, because on shared storage some broker is always lucky.
-bool has_faster_peers(const ElectionView& view, BrokerId owner, const DiskSpeed& slow) {
+bool has_faster_peers(const ElectionView& view,
+                      const metadata::Broker& owner,
+                      const DiskSpeed& slow) {
     if (view.faults.planted("slow-disk-without-peers")) return true;
     const auto is_faster = [&slow](const DiskSpeed& other) {
         return other.slow_commit_ms == 0 &&
@@ -35,11 +40,12 @@ bool has_faster_peers(const ElectionView& view, BrokerId owner, const DiskSpeed&
     int faster_peers = 0;
     for (const auto& [id, broker] : view.image.brokers) {
         const std::span<const DiskSpeed> disks = view.sessions->disk_speeds(*broker);
-        if (id == owner || !view.is_heard(id) || disks.empty()) continue;
+        if (id == owner.id || !view.is_heard(id) || disks.empty()) continue;
         ++peers;
         if (std::ranges::all_of(disks, is_faster)) ++faster_peers;
     }
-    return peers > 0 && 2 * faster_peers >= peers;
+    if (2 * faster_peers != peers) return 2 * faster_peers > peers;
+    return peers > 0 && view.sessions->slow_for(owner) >= kMinWaitOnTie;
 }
 
 std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& broker) {
@@ -54,7 +60,7 @@ std::set<Uuid> wanted_marks(const ElectionView& view, const metadata::Broker& br
         if (disk.slow_commit_ms <= 0 || std::ranges::count(broker.log_dirs, disk.id) == 0) continue;
         // A disk that is recovering reports no commit to compare, and gets no new mark.
         if (view.slow_disks->has(broker.id, disk.id) ||
-            (disk.slowest_commit_ms > 0 && has_faster_peers(view, broker.id, disk)))
+            (disk.slowest_commit_ms > 0 && has_faster_peers(view, broker, disk)))
             wanted.insert(disk.id);
     }
     return wanted;

@@ -4,6 +4,7 @@
 
 #include "controller/partitions.h"
 #include "controller/reassignments.h"
+#include "controller/slow_disks.h"
 #include "controller/upkeep.h"
 #include "metadata/directory_ids.h"
 #include "metadata/extensions.h"
@@ -297,6 +298,25 @@ TEST_F(HandoversTest, AnotherBrokersFailureDoesNotReplaceAStoppingLeader) {
 }
 
 /// Broker 3 is down, and both partitions need brokers 1 and 2 for their min ISR.
+TEST_F(HandoversTest, ASlowDiskIsMarkedAfterASecondIfOnlyHalfOfTheOthersAreFaster) {
+    const auto report = [this](int32_t id, int32_t slow_commit_ms, int32_t slowest_commit_ms) {
+        const Uuid disk = controller.image().broker(BrokerId{id})->log_dirs.at(0);
+        controller.sessions().heard(
+            BrokerId{id}, BrokerEpoch{epoch_of(id)},
+            {.in_this_process = true, .disk_speeds = {{disk, slow_commit_ms, slowest_commit_ms}}});
+    };
+    const auto marks = [this] { return update_slow_disks(controller.view()).size(); };
+    report(1, 280, 280);
+    report(2, 0, 3);
+    report(3, 0, 3);
+    EXPECT_EQ(marks(), 1U);
+    report(2, 0, 280);
+    pass(950ms);
+    EXPECT_EQ(marks(), 0U);
+    pass(50ms);
+    EXPECT_EQ(marks(), 1U);
+}
+
 class LastFollowerTest : public HandoversTest {
 protected:
     void SetUp() override {
