@@ -7,6 +7,7 @@
 
 #include "controller/decision.h"
 #include "controller/elections.h"
+#include "ottla/result.h"
 #include "protocol/alter_partition_reassignments.h"
 #include "protocol/list_partition_reassignments.h"
 
