@@ -7,6 +7,7 @@
 
 #include "app/common/arguments.h"
 #include "base/properties.h"
+#include "ottla/transport.h"
 #include "protocol/create_topics.h"
 
 namespace ottla::app::sandbox {
