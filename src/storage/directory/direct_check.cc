@@ -2,6 +2,7 @@
 #include "storage/directory/direct_check.h"
 
 #include "base/crc32c.h"
+#include "storage/load/folder_listing.h"
 
 namespace ottla::storage {
 
@@ -14,7 +15,8 @@ Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
     if (!file && file.error().code == ErrorCode::not_found) co_return true;
     if (!file) co_return std::unexpected(file.error());
     const uint64_t size = (*file)->opened_size();
-    if (size < entry.written_to) co_return false;
+    if (size < entry.written_to)
+        co_return co_await stands_for_missing_records(syncs.files(), path, size, entry.offset);
     const size_t length = entry.written_to - entry.position;
     const BlockRef block = make_block(length);
     CO_TRY(const size_t got, co_await (*file)->read(entry.position, length, block));

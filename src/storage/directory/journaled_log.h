@@ -74,6 +74,10 @@ public:
         void note_direct_bytes(uint64_t from);
         /// Some of its bytes were written directly, so only its file has them.
         [[nodiscard]] bool has_direct_bytes() const { return first_direct_ < size_; }
+        /// Its file has at least so many bytes before a replay, because it has the direct ones.
+        [[nodiscard]] uint64_t min_file_bytes() const {
+            return has_direct_bytes() ? first_direct_ + 1 : 0;
+        }
 
     private:
         struct Truncation {

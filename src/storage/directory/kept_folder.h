@@ -39,7 +39,7 @@ struct KeptContent {
     /// Without an intact manifest it has no `end`, and loading scans all segments.
     FoundLog log;
     uint64_t bytes = 0;
-    /// Without the reserved space that a power cut may bring back, so a copy of the folder always has the same.
+    /// Without the reserved space that a power cut may bring back, if the folder has a list of its segments.
     uint64_t record_bytes = 0;
     WallTime since = kNoTimestamp;
     /// Only its remote part is left (drop_local_records).

@@ -128,12 +128,13 @@ Task<Result<ReplayedFile*>> LogReplay::open(SegmentPosition needed) {
     const std::string path = join_path(path_, offset_file_name(needed.base, kLogSuffix));
     ReplayedFile& file =
         segments_.try_emplace(needed.base, files_, path, context_.descriptors).first->second;
-    const bool lacks_bytes =
-        needed.bytes > 0 ||
-        (context_.is_guarded && plan_.log().segments().at(needed.base).has_direct_bytes());
+    uint64_t min_bytes = needed.bytes;
+    if (context_.is_guarded)
+        min_bytes = std::max(min_bytes, plan_.log().segments().at(needed.base).min_file_bytes());
+    const bool lacks_bytes = min_bytes > 0;
     const Status opened = co_await file.open(/*may_create=*/!lacks_bytes);
     bool is_absent = !opened && lacks_bytes && opened.error().code == ErrorCode::not_found;
-    const bool is_suspect = file.size() < needed.bytes || file.size() == kPlaceholderText.size();
+    const bool is_suspect = file.size() < min_bytes || file.size() == kPlaceholderText.size();
     if (opened && lacks_bytes && is_suspect && context_.is_guarded) {
         CO_TRY(is_absent, co_await stands_for_missing_records(files_, path, file.size()));
     }

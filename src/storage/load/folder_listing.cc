@@ -58,14 +58,19 @@ bool is_of_swap(const DirectoryEntry& entry) {
 
 }  // namespace
 
-Task<Result<bool>> stands_for_missing_records(FileSystem& files, std::string path, uint64_t size) {
+Task<Result<bool>> stands_for_missing_records(FileSystem& files,
+                                              std::string path,
+                                              uint64_t size,
+                                              Offset end) {
     constexpr uint64_t kMaxFillerBytes = 1024ULL * 1024;
     if (size == 0 || size > kMaxFillerBytes) co_return false;
     CO_TRY(const Buffer bytes, co_await read_file(files, path, size));
     BatchCursor cursor(bytes.span(), BatchCursor::Crc::check);
+    Offset reached = kNoOffset;
     BatchStep step = cursor.next();
-    while (step == BatchStep::batch && cursor.batch().record_count() == 0) step = cursor.next();
-    co_return step == BatchStep::end || bytes.text() == kPlaceholderText;
+    for (; step == BatchStep::batch && cursor.batch().record_count() == 0; step = cursor.next())
+        reached = cursor.batch().offset_end();
+    co_return (step == BatchStep::end && reached >= end) || bytes.text() == kPlaceholderText;
 }
 
 Task<Result<FolderListing>> list_log_folder(DirectoryContext& directory, std::string path) {

@@ -17,8 +17,11 @@ namespace ottla::storage {
 inline constexpr std::string_view kPlaceholderText = "The records of this segment are missing.\n";
 
 /// Whether the segment file, which has `size` bytes, is what a load writes for missing records: a placeholder, or only
-/// empty batches. A load runs before the old journals and catalogues are retired, so a start may find both.
-Task<Result<bool>> stands_for_missing_records(FileSystem& files, std::string path, uint64_t size);
+/// empty batches that reach `end`. A load runs before the old journals and catalogues are retired, so a start may find both.
+Task<Result<bool>> stands_for_missing_records(FileSystem& files,
+                                              std::string path,
+                                              uint64_t size,
+                                              Offset end = kNoOffset);
 
 struct FolderListing {
     /// In order.

@@ -123,9 +123,10 @@ private:
         const std::shared_ptr<Segment> segment = log_.segments[index];
         const Status loaded = co_await segment->load();
         if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
-        const bool is_missing = content == ListedSegment::Content::placeholder;
-        if (is_missing) log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
+        if (content == ListedSegment::Content::placeholder)
+            log_.reader.damage().note_missing(sealed_whole(segment, limit_of(index)));
         if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(index, loaded.error()));
+        const bool is_missing = content != ListedSegment::Content::records;
         if (plan_.has_unchecked_epochs ||
             (is_missing && limit_of(index) > plan_.verified_epochs_end))
             log_.epochs.loading().doubt_below(limit_of(index));
@@ -322,6 +323,9 @@ Task<Status> rebuild_epochs(LoadingLog& log) {
     log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
     EpochFeeder feeder(log.epochs.loading(), false, log.ends.start(), kNoOffset);
     CO_TRY_STATUS(co_await log.reader.visit_batches(log.ends.start(), log.ends.end(), feeder));
+    for (const DamagedRange& range : log.reader.damage().ranges()) {
+        if (range.is_missing) log.epochs.loading().doubt_below(range.end);
+    }
     log.epochs.set_certain(true);
     co_return Status();
 }
@@ -384,6 +388,7 @@ void take_remote_epochs(LeaderEpochs& epochs, std::string_view file, Offset loca
     merged->truncate_end(local_start);
     for (const EpochStart& entry : epochs.entries()) {
         if (entry.start >= local_start) merged->assign(entry.epoch, entry.start);
+        if (entry.unchecked) merged->doubt_below(std::max(entry.start, local_start) + 1);
     }
     epochs = *std::move(merged);
 }

@@ -6,6 +6,7 @@
 // checkpoint writes it beside the old one and puts it in its place once it is synced. That file is
 // Kafka's and has no checksum: epochs that come from it are not held against batches (`certain`), and
 // those of segments that were not walked never are (EpochStart::unchecked, which the catalogue keeps).
+// The same holds for all epochs up to missing records that no checkpoint has covered.
 // pure
 #pragma once
 

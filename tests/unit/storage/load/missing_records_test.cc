@@ -288,8 +288,8 @@ TEST(MissingRecords, TheSoleCopyLeavesTheTrashWithWhatItHas) {
     }
 }
 
-TEST(MissingRecords, AReplayDoesNotBeginASegmentThatItCannotFinish) {
-    DamageBench bench;
+/// Removes a segment that has one batch in the journal and direct writes behind it. Returns the log end.
+Offset remove_after_direct_writes(DamageBench& bench) {
     bench.config.segment_bytes = 1 << 20;
     bench.settings.direct_write_min_bytes = 8192;
     bench.settings.checkpoint_interval = std::chrono::hours(1);
@@ -299,7 +299,61 @@ TEST(MissingRecords, AReplayDoesNotBeginASegmentThatItCannotFinish) {
     for (int i = 0; i < 8; ++i) append_durably(bench, log, {std::string(40'000, 'd')});
     const Offset end = log.log_end();
     bench.kill();
-    ASSERT_TRUE(bench.bench.disk().unlink(bench.path_of(offset_file_name(Offset{0}, kLogSuffix))));
+    EXPECT_TRUE(bench.bench.disk().unlink(bench.path_of(offset_file_name(Offset{0}, kLogSuffix))));
+    return end;
+}
+
+TEST(MissingRecords, ASecondReplayOfDirectWritesKeepsTheLogEnd) {
+    for (const bool is_accepted : {false, true}) {
+        DamageBench bench;
+        bench.config.deletes = false;
+        const Offset end = remove_after_direct_writes(bench);
+        if (is_accepted) bench.bench.disk().put(bench.path_of(std::string(kAcceptLossFile)), "");
+        ASSERT_TRUE(bench.bench.run(bench.boot_to_read()));
+        bench.kill();
+        ASSERT_NO_FATAL_FAILURE(bench.start());
+        EXPECT_EQ(bench.find("t")->log_end(), end);
+        EXPECT_EQ(missing_records(*bench.find("t")).has_value(), !is_accepted);
+    }
+}
+
+TEST(MissingRecords, UnknownEpochsStayUnknownAtEveryStart) {
+    for (const bool is_tiered : {false, true}) {
+        StoppedLog bench;
+        bench.config.tiering.is_enabled = is_tiered;
+        bench.remove(bench.file(0, "."));
+        bench.accept_loss();
+        bench.start();
+        bench.fill(bench.log(), 1);
+        for (int i = 0; i < 12; ++i) {
+            checkpoint(bench);
+            append_durably(bench, *bench.find("other"), {"something"});
+        }
+        const Offset active = bench.log().instance().state().segments().back()->base();
+        bench.epoch = LeaderEpoch{50};
+        append_durably(bench, bench.log(), {"x"});
+        bench.kill();
+        bench.remove(bench.path_of(offset_file_name(active, kLogSuffix)));
+        for (int starts = 0; starts < 4; ++starts) {
+            SCOPED_TRACE(fmt::format("tiered {}, start {}", is_tiered, starts));
+            if (starts == 2 && !is_tiered) {
+                bench.bench.disk().plan({.of_file = false,
+                                         .name_kind = FileSystemOp::Kind::open,
+                                         .path = "t-0/leader-epoch-checkpoint",
+                                         .error = ErrorCode::io_error});
+            }
+            bench.start();
+            ASSERT_EQ(bench.log().has_remote_part(), is_tiered);
+            EXPECT_FALSE(missing_records(bench.log()).value().has_known_epochs);
+            checkpoint(bench);
+            bench.kill();
+        }
+    }
+}
+
+TEST(MissingRecords, AReplayDoesNotBeginASegmentThatItCannotFinish) {
+    DamageBench bench;
+    const Offset end = remove_after_direct_writes(bench);
     ASSERT_NO_FATAL_FAILURE(bench.start());
     const auto missing = missing_records(*bench.find("t"));
     ASSERT_TRUE(missing);
