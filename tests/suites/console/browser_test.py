@@ -5,7 +5,6 @@ import http.server
 import json
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 import threading
@@ -148,7 +147,8 @@ class BalancerAndQueues(BrowserTest):
 
 class Tiering(BrowserTest):
     def test_a_topic_shows_both_tiers_and_the_overview_a_missing_store(self):
-        store = self.enterContext(tempfile.TemporaryDirectory())
+        store = self.enterContext(tempfile.TemporaryDirectory()) + "/store"
+        os.mkdir(store)
         node = self.enterContext(Node(*tiered.FAST, f"ottla.remote.storage={store}"))
         tiered.create(node, "archive")
         tiered.produce(node, "archive", ["x" * 1000] * 3000)
@@ -157,7 +157,7 @@ class Tiering(BrowserTest):
             self.open(node, "topics", size).get_by_role("link", name="archive").click()
             self.see("Local size", "Remote size", "2.9 MiB")
             self.screenshot(f"tiered-{size}")
-        shutil.rmtree(store)
+        os.rename(store, store + ".gone")
         tiered.produce(node, "archive", ["x" * 1000] * 3000)
         self.go("")
         self.see("cannot use the remote store", "are not uploaded yet")

@@ -80,6 +80,8 @@ class Redrives(Changes):
             self.ends(UNKNOWN, "names the records that may repeat")
         # If the call ran out of time before its end, it has kept the lock, and the second try sends the rest.
         wait_until(lambda: cli(self.node, "group", "redrive", "lost", "--execute", check=False).returncode == 0)
+        # With nothing left to send, that succeeds without the lock, which the call may still hold.
+        wait_until(lambda: b"is running" not in cli(self.node, "group", "redrive", "lost").stderr)
         self.preview(["groups", "lost"], "Redrive", {}, "There are no such dead letters")
         letters.assert_each_sent_once()
 
