@@ -119,6 +119,8 @@ Task<Status> LogFolder::sync(SyncBy by) {
     for (const std::string& name : names)
         CO_TRY_STATUS(co_await log_.directory().syncs().sync_file(log_.path_of(name), by));
     if (log_.epoch_file().take_new_file()) {
+        // An earlier call may have failed to sync it.
+        CO_TRY([[maybe_unused]] const Intact intact, log_.directory().syncs().prove_intact());
         const std::string path = log_.path_of(kLeaderEpochFile);
         const Status renamed = co_await files.rename(path + ".tmp", path);
         if (!renamed) {
