@@ -59,6 +59,7 @@ class Tools(unittest.TestCase):
         self.assertEqual(self.cluster.leader_of("t", 0).number, 1)
         self.tool("LeaderElectionCommand", "--election-type", "preferred", "--topic", "t", "--partition", 0)
         wait_until(lambda: self.cluster.leader_of("t", 0).number == 3, what="the preferred replica leads")
+        self.cluster.wait_in_sync("t")  # One node may name the new leader before that knows it.
         writer.finish()
         writer.check()
 
