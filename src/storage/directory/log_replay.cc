@@ -208,7 +208,8 @@ Task<Status> LogReplay::finish() {
 Task<Result<bool>> LogReplay::is_foreign(Offset base) {
     if (!plan_.is_foreign(base)) co_return false;
     const LogShape& shape = plan_.log().shape();
-    if (!context_.is_guarded || base > shape.end()) co_return true;
+    const bool knows_tail = plan_.log().segments().contains(shape.tail().base);
+    if (!context_.is_guarded || !knows_tail || base > shape.end()) co_return true;
     CO_TRY(const ReplayedFile* const tail, co_await open(shape.tail()));
     co_return tail != nullptr;
 }
