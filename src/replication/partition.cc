@@ -345,7 +345,8 @@ void Partition::note_high_watermark(Offset end) {
     // A restarted leader's high watermark may lie in a gap that compaction left, where a copy knows no epochs.
     if (config_.log.compacts && !replicas_.is_leading() && end < log_.durable_end()) return;
     const auto missing = storage::missing_records(log_);
-    if (missing && !missing->has_known_epochs && end <= missing->end) return;
+    const bool is_missing = missing && end > missing->first && end <= missing->end;
+    if (is_missing && !missing->has_known_epochs) return;
     surroundings_.witness->records_committed(witnessed(), end, log_.epoch_at(end - 1));
 }
 
