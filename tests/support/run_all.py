@@ -6,13 +6,15 @@ Results and logs are kept in build/all. The next call goes on with the steps tha
 the files of its step change, by tests/support/changed.txt. A suite that lacks a program which it cannot install is
 skipped. The table names it, and the run fails for it only if you asked for that step.
 
-The suites that need only the release go first. They mostly wait, and the other steps' builds get the idle CPU time.
+The suites that need only the release go first. They mostly wait, so the steps that only compute run beside them at a
+lower priority, and then the builds of the remaining steps.
 """
 
 import argparse
 import contextlib
 import fcntl
 import json
+import multiprocessing
 import os
 import pathlib
 import re
@@ -20,7 +22,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from change_table import all_files, digest_of, paths_of, read_table
@@ -29,17 +31,20 @@ PASSED, FAILED, NOT_RUN, SKIPPED, EXPIRED = "passed", "FAILED", "not run", "skip
 # The exit code of a suite that lacks a program which it cannot install.
 LACKS_A_PROGRAM = 77
 SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
+# These steps start no real node, so a busy machine only delays them. The first is the most likely to find a fault.
+COMPUTING_STEPS = ("seeds", "asan", "lint")
+# A quarter of the CPU time when the suites want all of it. With less, a seed or a test would reach its timeout.
+BACKGROUND_NICENESS = 5
 # What these steps would first spend half an hour on. A step still builds what is missing, and reports a failure.
 EARLY_BUILDS = {
-    **dict.fromkeys(["core", "lint", "parsers", "registry"], "./dev build dev"),
-    "asan": "./dev build asan",
+    **dict.fromkeys(["core", "parsers", "registry"], "./dev build dev"),
     "sanitized/address": "./dev build asan ottla",
     "sanitized/thread": "./dev build tsan ottla",
     "fuzzers": "./dev build fuzz $(./dev fuzz | sed s/^/fuzz_/)",
     "arm64": "tests/suites/arm64/build ottla ottla_unit",
     "builds/plain": "tests/suites/builds/plain/run --show-only",
 }
-BUILDS_LOCK = "build/all/builds.lock"
+BACKGROUND_LOCK = "build/all/background.lock"
 
 Commands = list[list[str]]
 
@@ -48,6 +53,7 @@ class Result(NamedTuple):
     outcome: str = NOT_RUN
     seconds: int = 0
     source: str = ""
+    began: int = 0  # in seconds since 1970
 
 
 def suites_of(root: pathlib.Path) -> list[str]:
@@ -114,55 +120,77 @@ class Results:
 
 
 def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path, source: str) -> Result:
-    began, status = time.monotonic(), 0
+    began, status = int(time.time()), 0
     with log.open("wb") as output:
         for command in commands:
             status = subprocess.call(command, cwd=root, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
             if status != 0:
                 break
-    return Result({0: PASSED, LACKS_A_PROGRAM: SKIPPED}.get(status, FAILED), round(time.monotonic() - began), source)
+    return Result({0: PASSED, LACKS_A_PROGRAM: SKIPPED}.get(status, FAILED), int(time.time()) - began, source, began)
 
 
 def run_steps(root: pathlib.Path, steps: dict[str, Commands], results: Results, source: Callable[[str], str]) -> None:
     """`source` describes what a step is about to test."""
-    try:
-        for name, commands in steps.items():
-            log = results.file.with_name(f"{name.replace('/', '-')}.log")
-            print(f"{name} ({log.relative_to(root)}): ", end="", flush=True)
-            results[name] = run_step(root, commands, log, source(name))
-            print(results[name].outcome, flush=True)
-    except KeyboardInterrupt:
-        print("interrupted")
+    for name, commands in steps.items():
+        log = results.file.with_name(f"{name.replace('/', '-')}.log")
+        print(f"{name}: started, see {log.relative_to(root)}", flush=True)
+        results[name] = run_step(root, commands, log, source(name))
+        print(f"{name}: {results[name].outcome}", flush=True)
 
 
 @contextlib.contextmanager
-def building_early(root: pathlib.Path, steps: list[str]) -> Iterator[None]:
-    """Holds BUILDS_LOCK until the builds of the steps have ended."""
-    builds = dict.fromkeys(EARLY_BUILDS[name] for name in steps if name in EARLY_BUILDS)
-    if not builds:
-        yield
-        return
-    # The builds install nothing, because a suite's installation would fail beside theirs.
-    subprocess.call(["./dev", "install"], cwd=root, stdin=subprocess.DEVNULL)
-    # Linux may share the CPU between sessions first, and then a process's own priority counts only within its session.
-    lines = ["echo 19 >/proc/self/autogroup", "chrt --idle --pid 0 $$", "export OTTLA_NO_INSTALL=1", *builds]
-    with (root / BUILDS_LOCK).open("w") as lock, (root / "build/all/builds.log").open("w") as log:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        builder = subprocess.Popen(["/bin/sh", "-c", "\n".join(lines)], cwd=root, stdin=subprocess.DEVNULL, stdout=log,
-                                   stderr=log, pass_fds=[lock.fileno()], start_new_session=True)
+def in_background(root: pathlib.Path, work: Callable[[], None]) -> Iterator[None]:
+    """Runs `work` in a process that holds BACKGROUND_LOCK, and waits for it. An exception ends it and its children."""
+
+    def run() -> None:
+        os.setsid()
+        os.nice(BACKGROUND_NICENESS)
+        # Linux may share the CPU between sessions first, and then a process's priority counts only within its session.
+        with contextlib.suppress(OSError):
+            pathlib.Path("/proc/self/autogroup").write_text(str(BACKGROUND_NICENESS))
+        work()
+
+    process = multiprocessing.get_context("fork").Process(target=run)
+    with (root / BACKGROUND_LOCK).open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        process.start()
     try:
         yield
+        process.join()
     finally:
-        if builder.poll() is None:
-            os.killpg(builder.pid, signal.SIGTERM)
-        builder.wait()
+        if process.is_alive():
+            process.terminate()
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)
+            process.join()
 
 
-def in_running_order(steps: dict[str, Commands], wanted: list[str]) -> dict[str, Commands]:
-    """The wait for the early builds counts as the time of the first step that needs one."""
-    first = {name: steps[name] for name in wanted if name not in EARLY_BUILDS}
-    wait = ["/usr/bin/flock", BUILDS_LOCK, "/bin/true"]
-    return first | {name: [wait, *steps[name]] for name in wanted if name in EARLY_BUILDS}
+def run_side_by_side(root: pathlib.Path, steps: dict[str, Commands], results: Results) -> None:
+    """The wait for the background counts as the time of the first step that needs an early build."""
+    computing = {name: steps[name] for name in COMPUTING_STEPS if name in steps}
+    first = {name: commands for name, commands in steps.items() if name not in (*COMPUTING_STEPS, *EARLY_BUILDS)}
+    wait = ["/usr/bin/flock", BACKGROUND_LOCK, "/bin/true"]
+    last = {name: [wait, *commands] for name, commands in steps.items() if name in EARLY_BUILDS}
+
+    def run(part: dict[str, Commands]) -> None:
+        run_steps(root, part, results, lambda name: source_of(root, name, all_files(root)))
+
+    def compute() -> None:
+        run(computing)
+        builds = "\n".join(dict.fromkeys(EARLY_BUILDS[name] for name in last))
+        run_step(root, [["/bin/sh", "-c", builds]], results.file.with_name("builds.log"), "")
+
+    with in_background(root, compute) if computing or last else contextlib.nullcontext():
+        run(first | last)
+
+
+def elapsed_seconds(results: Iterable[Result]) -> int:
+    """For how long at least one of the steps was running."""
+    elapsed = end = 0
+    for result in sorted(results, key=lambda result: result.began):
+        elapsed += max(0, result.began + result.seconds - max(end, result.began))
+        end = max(end, result.began + result.seconds)
+    return elapsed
 
 
 def print_table(results: dict[str, Result]) -> None:
@@ -172,6 +200,7 @@ def print_table(results: dict[str, Result]) -> None:
         minutes = "" if result.outcome == NOT_RUN else f"{result.seconds / 60:.1f}"
         print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}".rstrip())
     print(f"{'total':{width}}  {'':7}  {sum(result.seconds for result in results.values()) / 60:7.1f}")
+    print(f"{'elapsed':{width}}  {'':7}  {elapsed_seconds(results.values()) / 60:7.1f}")
     outcomes = [result.outcome for result in results.values()]
     if skipped := [name for name, result in results.items() if result.outcome == SKIPPED]:
         print(f"These steps lack a program, which their logs name: {', '.join(skipped)}")
@@ -206,9 +235,8 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     for name in options.steps:
         results[name] = Result()
     if not options.status:
-        with building_early(root, wanted):
-            chosen = in_running_order(steps, wanted)
-            run_steps(root, chosen, results, lambda name: source_of(root, name, all_files(root)))
+        with contextlib.suppress(KeyboardInterrupt):
+            run_side_by_side(root, {name: steps[name] for name in wanted}, results)
     after = current_results(root, list(steps), results)
     print_table(after)
     accepted = [PASSED] if options.steps else [PASSED, SKIPPED]

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`./dev test all` in a project whose steps are one-line scripts."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -128,18 +129,37 @@ class RunAll(unittest.TestCase):
     def test_a_build_runs_beside_the_suites_and_its_step_waits_for_it(self):
         os.mkfifo(self.root / "build/meeting")
         self.script("dev", """case "$*" in
-            "build asan") read -r word <build/meeting; echo "built beside $word" >>build/calls ;;
-            "test asan") echo tested >>build/calls ;;
+            "build dev") read -r word <build/meeting; echo "built beside $word" >>build/calls ;;
+            "test full") echo tested >>build/calls ;;
         esac""")
         self.suite("a", "echo a | timeout 60 tee build/meeting")
-        self.assertEqual(self.run_all("asan", "a")[:2], (0, ["a", "built beside a", "tested"]))
+        self.assertEqual(self.run_all("core", "a")[:2], (0, ["a", "built beside a", "tested"]))
 
-    def test_an_interruption_ends_the_builds(self):
+    def test_a_computing_step_runs_beside_the_suites_and_its_failure_counts(self):
+        os.mkfifo(self.root / "build/meeting")
+        self.script("dev", """test "$*" != "test asan" || {
+            read -r word <build/meeting; echo "beside $word, $(nice)" >>build/calls; exit 1; }""")
+        self.suite("a", "echo a | timeout 60 tee build/meeting")
+        calls = ["a", f"beside a, {min(os.nice(0) + 5, 19)}"]
+        self.assertEqual(self.run_all("asan", "a"), (1, calls, "1 passed, 1 failed, 3 not run"))
+
+    def test_an_interruption_ends_the_background(self):
+        os.mkfifo(self.root / "build/meeting")
         os.mkfifo(self.root / "build/never")
-        self.script("dev", 'test "$*" != "build asan" || read -r word <build/never')
-        self.suite("a", "kill -INT $PPID")
-        self.assertEqual(self.run_all("asan", "a")[:2], (1, ["a"]))
-        subprocess.run(["flock", "--timeout", "60", self.root / "build/all/builds.lock", "true"], check=True)
+        self.script("dev", """test "$*" != "test asan" ||
+            flock build/running sh -c 'echo >build/meeting; read -r word <build/never'""")
+        self.suite("a", "timeout 60 cat build/meeting; kill -INT $PPID")
+        self.assertEqual(self.run_all("asan", "a"), (1, ["a"], "0 passed, 0 failed, 5 not run"))
+        subprocess.run(["flock", "--timeout", "60", self.root / "build/running", "true"], check=True)
+
+    def test_the_table_counts_the_time_of_steps_that_overlap_once(self):
+        self.assertEqual(self.run_all()[0], 0)
+        file = self.root / "build/all/results.json"
+        minutes = {"seeds": (0, 10), "asan": (2, 3), "lint": (8, 4), "core": (600, 1)}
+        file.write_text(json.dumps({name: ["passed", 60 * minutes[name][1], source, 60 * minutes[name][0]]
+                                    for name, (_, _, source, _) in json.loads(file.read_text()).items()}))
+        table = subprocess.check_output([sys.executable, "-B", self.runner, "--status"], text=True)
+        self.assertRegex(table, r"\ntotal +18\.0\nelapsed +13\.0\n")
 
     def test_a_suite_does_not_run_on_a_build_that_failed(self):
         self.script("dev", 'test "$1" != build')

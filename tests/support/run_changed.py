@@ -6,6 +6,7 @@ Results and logs are kept in build/changed. A step that has passed runs again on
 """
 
 import argparse
+import contextlib
 import pathlib
 import subprocess
 import sys
@@ -67,7 +68,8 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
         if options.fresh:
             results.file.unlink(missing_ok=True)
         wanted = {step: steps[step] for step, result in current().items() if result.outcome != PASSED}
-        run_steps(root, wanted, results, source)
+        with contextlib.suppress(KeyboardInterrupt):
+            run_steps(root, wanted, results, source)
     print_table(current())
     return 0 if options.list or all(result.outcome == PASSED for result in current().values()) else 1
 
