@@ -4,7 +4,7 @@
 
     ./dev test seeds                                  ten minutes over all scenarios, seeds from the commit's hash
     ./dev test seeds --minutes 2 storage              two minutes of one scenario
-    ./dev test seeds --hours 100                      100 simulated hours, and minutes of the scenarios without a cluster
+    ./dev test seeds --hours 100                      100 simulated hours, and a count of each scenario without a cluster
     ./dev test seeds --in release --fixed             the seeds of every CI run
     ./dev test seeds --from 50000000 storage=100000 damage=30000
                                                       so many seeds of each, however long it takes
@@ -53,8 +53,9 @@ FIXED = {"load": 3, "departure": 10, "backup-days": 2,
          "quorum-transactions": 25, "quorum-streams": 15, "quorum-share": 15, "quorum-queue": 10, "quorum-trash": 10,
          "quorum-balancer": 5, "quorum-expiry": 15, "quorum-tiering": 15, "quorum-registry": 10, "recovery": 10,
          "quorum-mixed": 15, "mirror": 10, "slow-disk": 20, "handover": 15}
-# These have no cluster, so their simulated time does not count for --hours.
-WITHOUT_CLUSTER = {"echo", "storage", "damage", "points"}
+# These have no cluster, so their simulated time does not count for --hours. They get so many seeds for each hour and
+# each unit of their weight, which a busy machine does not make fewer.
+WITHOUT_CLUSTER = {"echo": 15, "storage": 3, "damage": 2, "points": 0.01}
 LINES_KEPT = 30
 
 
@@ -223,7 +224,7 @@ def run_of(options, name, weights):
     if options.hours is None:
         return Run(options, name, None, options.minutes * 60 * weights[name] / sum(weights.values()))
     if name in WITHOUT_CLUSTER:
-        return Run(options, name, None, 3 * weights[name])
+        return Run(options, name, math.ceil(WITHOUT_CLUSTER[name] * options.hours * weights[name]), None)
     with_cluster = sum(weight for one, weight in weights.items() if one not in WITHOUT_CLUSTER)
     return Run(options, name, None, None, options.hours * weights[name] / with_cluster)
 

@@ -75,6 +75,11 @@ class Seeds(unittest.TestCase):
         for scenario in seeds.SHARES:
             self.assertRegex(said, scenario + r": [1-9][0-9]* seeds held, 0 failed")
 
+    def test_hours_give_a_scenario_without_a_cluster_a_count_and_no_deadline(self):
+        options = seeds.parse(["--program", "unused", "--from", "1", "--hours", "10", "storage"])
+        run = seeds.run_of(options, "storage", {"storage": 20})
+        self.assertEqual((run.next, run.end, run.deadline), (1, 601, None))
+
     def test_time_goes_to_what_guards_records_and_has_changed(self):
         mirroring = [name for name in seeds.change_table.all_files(seeds.ROOT) if "/mirroring/" in name]
         with mock.patch.multiple(seeds.change_table, git=lambda *words, check=True: "",
