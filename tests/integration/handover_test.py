@@ -19,7 +19,11 @@ from tests.integration.wire import Wire, batch
 from tests.support.harness import LocalCluster, ask, cli, free_port, is_ready, wait_until
 
 ASSIGNMENT = ([1, 2, 3], [2, 3, 1], [3, 1, 2])
-PREFERRED_LEADER_NOT_AVAILABLE = 80
+NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE_NUMBER, PREFERRED_LEADER_NOT_AVAILABLE = 6, 45, 80
+
+
+def sequenced(sequence):
+    return batch([b"sequenced"], timestamp=int(time.time() * 1000), producer=(7, 0, sequence))
 
 
 class Writer(threading.Thread):
@@ -179,6 +183,37 @@ class Handover(unittest.TestCase):
         self.assertIn("the handover of 1 partition(s) (cause: shutdown, first: t-0) failed", logs)
         self.assertNotIn("controlled shutdown timed out", logs)
         wait_until(lambda: self.partitions()[0]["leader"] == 2)
+
+    def test_a_leader_that_hands_over_reports_no_gap_in_a_sequence(self):
+        wire = self.enterContext(contextlib.closing(Wire(self.cluster.nodes[0].port)))
+        self.assertEqual(wire.produce("t", sequenced(0))[0], 0)
+        self.reassign([2, 1, 3])
+        self.links[0].delay = 30
+        self.wait_for_writes()
+        election = threading.Thread(target=self.elect)
+        election.start()
+        self.addCleanup(election.join)
+        for error in (NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE_NUMBER):
+            wait_until(lambda error=error: wire.produce("t", sequenced(2))[0] == error, 20, what=f"error {error}")
+
+
+class ReplacedLeader(unittest.TestCase):
+    def test_it_reports_no_gap_where_its_successor_has_the_batch(self):
+        cluster = self.enterContext(LocalCluster(1))
+        (successor,) = cluster.nodes
+        leader = cluster.join()
+        create_on(successor, "t", [2, 1], min_isr=1)
+        old, new = (self.enterContext(contextlib.closing(Wire(node.port))) for node in (leader, successor))
+        wait_until(lambda: old.produce("t", sequenced(0))[0] == 0)
+        leader.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(leader.process.send_signal, signal.SIGCONT)
+        wait_until(lambda: new.produce("t", sequenced(1))[0] == 0)
+        wait_until(lambda: new.produce("t", sequenced(3))[0] == OUT_OF_ORDER_SEQUENCE_NUMBER)
+
+        # The old leader has no controller to tell it of the election.
+        successor.kill()
+        leader.process.send_signal(signal.SIGCONT)
+        self.assertEqual(old.produce("t", sequenced(2))[0], NOT_LEADER_OR_FOLLOWER)
 
 
 class LastFollower(unittest.TestCase):

@@ -7,6 +7,7 @@
 //              watermark covers, which needs no controller, until its metadata is current again. So does a leader that
 //              is handing the partition over (replication/handover_holds.h)
 //
+// Such a leader reports no gap in a producer's sequence either, because its successor may have the missing batches.
 // A leader that hears neither controllers nor followers sends producers away (replication/isolation.h).
 #pragma once
 
@@ -44,6 +45,8 @@ public:
                       replication::Appended records,
                       int16_t acks,
                       Instant deadline);
+    /// not_leader_or_follower if another broker may lead the partition by now.
+    Task<Status> confirm_leadership(PartitionKey key);
 
 private:
     Runtime& runtime_;

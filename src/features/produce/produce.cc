@@ -57,6 +57,10 @@ bool is_transient(const AppendOutcome& outcome) {
                         outcome.error().error.code == ErrorCode::not_enough_replicas);
 }
 
+bool is_out_of_order(const AppendOutcome& outcome) {
+    return !outcome && outcome.error().error.code == ErrorCode::out_of_order_sequence_number;
+}
+
 /// Whether the log knows the producer's sequence, and the batch is its next one or a retry.
 bool continues_sequence(const storage::Log& log, const BatchView& batch) {
     const auto known = log.producers().find(batch.producer_id());
@@ -383,6 +387,11 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
         (void)co_await std::move(all);
     }
     if (options.acks == 0) co_return outcomes;
+    for (size_t i = 0; i < items.size(); ++i) {
+        if (!is_out_of_order(outcomes[i])) continue;
+        Status leads = co_await acknowledgements_.confirm_leadership(items[i].key);
+        if (!leads) outcomes[i] = append_error(std::move(leads).error());
+    }
     // The wait for a transaction's coordinator is not the disk's time.
     const Instant began = calls_coordinator ? runtime().now() : arrived;
     replication::OffsetStamp durable;
