@@ -320,10 +320,13 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
     const WallTime wall_time = request.key == protocol::ApiKey::delete_topics
                                    ? cluster_time().agreed
                                    : runtime_.wall_time();
-    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
+    const Offset next_offset = raft_.raft().log_end();
+    auto run = [&, now = runtime_.now()] {
         return decide(on, request, next_offset, ids, quotas_, now, wall_time);
     };
-    co_return co_await run_on_worker(runtime_, run, on_worker);
+    CO_TRY(EncodedDecision decision, co_await run_on_worker(runtime_, run, on_worker));
+    decision.base = next_offset;
+    co_return decision;
 }
 
 Task<Result<bool>> Proposer::write(EncodedDecision& decision,
@@ -337,6 +340,9 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision,
     };
     HandoverTable handovers =
         co_await run_on_worker(runtime_, update, decision.handovers.size() > max_inline_records_);
+    // The quorum writes a change of its voters without the lock.
+    if (decision.base && *decision.base != raft_.raft().log_end())
+        co_return fail(ErrorCode::not_controller, "the voters have changed during the decision");
     auto writing = write_records(std::exchange(decision.records, {}), decision.atomic,
                                  std::move(handovers), epoch, std::move(cause));
     CO_TRY(const bool has_proposed, co_await std::move(writing));

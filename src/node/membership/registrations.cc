@@ -81,4 +81,9 @@ protocol::ControllerRegistrationRequest controller_registration(
     return request;
 }
 
+bool has_registration(const metadata::MetadataImage& image, BrokerId id, BrokerEpoch epoch) {
+    const metadata::Broker* const known = image.broker(id);
+    return image.end.value() > epoch.value() && known != nullptr && known->epoch >= epoch;
+}
+
 }  // namespace ottla::node

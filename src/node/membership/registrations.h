@@ -34,4 +34,8 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
 protocol::ControllerRegistrationRequest controller_registration(
     const broker::NodeFacts& facts, const metadata::MetadataImage& image, const Uuid& incarnation);
 
+/// Whether the image has the registration that gave a broker this epoch, or a later one. The epoch need not be the
+/// offset of its record: Kafka's controllers and older versions do not count a change of the voters just before it.
+bool has_registration(const metadata::MetadataImage& image, BrokerId id, BrokerEpoch epoch);
+
 }  // namespace ottla::node

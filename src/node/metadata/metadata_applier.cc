@@ -9,6 +9,7 @@
 #include "base/settings/logs.h"
 #include "config/cordoned.h"
 #include "features/observability/cluster_view.h"
+#include "node/membership/registrations.h"
 #include "node/metadata/relaxed_topics.h"
 
 namespace ottla::node {
@@ -59,7 +60,7 @@ Task<Status> MetadataApplier::wait_for_lost_logs(bool may_rebuild) {
 Task<Status> MetadataApplier::load_image() {
     const Instant deadline = lifecycle_.runtime().now() + kFirstImageTimeout;
     while (published_.empty() ||
-           published_.back().image->end.value() <= membership_.epoch().value()) {
+           !has_registration(*published_.back().image, config_.id, membership_.epoch())) {
         if (lifecycle_.failure()) co_return std::unexpected(*lifecycle_.failure());
         auto wait = published_changed_.wait();
         auto interruption = lifecycle_.interrupted().wait();

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "controller/heartbeat_timing.h"
+#include "protocol/update_raft_voter.h"
 #include "storage/segment/atomic_file.h"
 #include "tests/unit/controller/quorum_bench.h"
 
@@ -91,6 +92,52 @@ TEST(ControllerDriver, AnAnswerWithoutRecordsWaitsForWhatItRead) {
     EXPECT_EQ(done[0], int16_t{0});
     EXPECT_EQ(done[1], wire_code(ErrorCode::topic_already_exists));
     EXPECT_NE(bench.image().topic("t"), nullptr);
+}
+
+/// Returns the broker's epoch.
+Task<Result<int64_t>> register_second_broker(QuorumBench& bench) {
+    protocol::BrokerRegistrationRequest request;
+    request.broker_id = 2;
+    request.cluster_id = bench.identity.cluster_id;
+    request.incarnation_id = make_uuid(2, 2);
+    request.log_dirs = {make_uuid(2, 3)};
+    for (const auto& [name, range] : metadata::supported_features())
+        request.features.push_back({name, range.min, range.max});
+    CO_TRY(const auto response, co_await bench.driver->ask(request));
+    co_return response.broker_epoch;
+}
+
+/// The quorum writes that record itself, and does not wait for the controller.
+Task<Result<int64_t>> change_voter_address(QuorumBench& bench) {
+    protocol::UpdateRaftVoterRequest request;
+    request.cluster_id = bench.identity.cluster_id;
+    request.current_leader_epoch = bench.driver->raft().epoch().value();
+    request.voter_id = 1;
+    request.voter_directory_id = bench.identity.directory_id;
+    request.listeners = {{"CONTROLLER", "localhost", 9193}};
+    request.kraft_version_feature = {0, 1};
+    auto calling = bench.driver->raft_answer(protocol::ApiKey::update_raft_voter, 0,
+                                             protocol::encode(0, request).flatten(), "CONTROLLER");
+    Result<Buffer> body = co_await std::move(calling);
+    CO_TRY(const auto response, read_answer<protocol::UpdateRaftVoterRequest>(std::move(body)));
+    co_return response.error_code;
+}
+
+TEST(ControllerDriver, ABrokersEpochIsItsRecordsOffsetAlthoughTheVotersChangeMeanwhile) {
+    QuorumBench bench(4);
+    bench.start();
+    // In a large cluster, a worker decides a registration.
+    ASSERT_EQ(bench.bench.run(bench.create("large", 1001)), int16_t{0});
+    std::vector<Task<Result<int64_t>>> tasks;
+    tasks.push_back(register_second_broker(bench));
+    tasks.push_back(change_voter_address(bench));
+    const auto done = bench.bench.run(when_all(bench.ports().runtime, std::move(tasks)));
+    EXPECT_EQ(done[1], int64_t{0});
+    ASSERT_FALSE(done[0]);
+    EXPECT_EQ(done[0].error().code, ErrorCode::not_controller);
+
+    const Result<int64_t> epoch = bench.bench.run(register_second_broker(bench));
+    EXPECT_EQ(epoch, bench.image().end.value() - 1);
 }
 
 TEST(ControllerDriver, SmallSegmentsRollAndAreReadBack) {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/image.h"
+#include "node/membership/registrations.h"
 #include "protocol/api_versions.h"
 #include "tests/sim/machine.h"
 
@@ -299,6 +300,23 @@ TEST_F(MembershipTest, WithoutAControllerNothingIsHandedOver) {
     const Instant began = bench_.runtime().now();
     EXPECT_FALSE(bench_.run(membership_.hand_over(5s)));
     EXPECT_LT(bench_.runtime().now() - began, 2s);
+}
+
+TEST(Registration, AnImageBeyondTheEpochMayStillLackIt) {
+    metadata::MetadataImage image;
+    image.end = Offset{129};
+    const auto register_with = [&image](int64_t epoch) {
+        const metadata::Broker broker{.id = kSelf, .epoch = BrokerEpoch{epoch}};
+        image.brokers = image.brokers.with(kSelf, std::make_shared<const metadata::Broker>(broker));
+    };
+    EXPECT_FALSE(has_registration(image, kSelf, BrokerEpoch{128}));
+    register_with(20);
+    EXPECT_FALSE(has_registration(image, kSelf, BrokerEpoch{128}));
+    image.end = Offset{130};
+    register_with(128);
+    EXPECT_TRUE(has_registration(image, kSelf, BrokerEpoch{128}));
+    // The caller has to see that it was replaced.
+    EXPECT_TRUE(has_registration(image, kSelf, BrokerEpoch{20}));
 }
 
 }  // namespace
