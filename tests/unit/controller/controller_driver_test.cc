@@ -108,9 +108,10 @@ Task<Result<int64_t>> register_second_broker(QuorumBench& bench) {
 }
 
 /// The quorum writes that record itself, and does not wait for the controller.
-Task<Result<int64_t>> change_voter_address(QuorumBench& bench) {
+Task<Result<int64_t>> change_voter_address(QuorumBench& bench, Duration delay) {
+    (void)co_await bench.ports().runtime.sleep_for(delay);
     protocol::UpdateRaftVoterRequest request;
-    request.cluster_id = bench.identity.cluster_id;
+    request.cluster_id = std::nullopt;
     request.current_leader_epoch = bench.driver->raft().epoch().value();
     request.voter_id = 1;
     request.voter_directory_id = bench.identity.directory_id;
@@ -123,21 +124,30 @@ Task<Result<int64_t>> change_voter_address(QuorumBench& bench) {
     co_return response.error_code;
 }
 
-TEST(ControllerDriver, ABrokersEpochIsItsRecordsOffsetAlthoughTheVotersChangeMeanwhile) {
-    QuorumBench bench(4);
-    bench.start();
-    // In a large cluster, a worker decides a registration.
-    ASSERT_EQ(bench.bench.run(bench.create("large", 1001)), int16_t{0});
-    std::vector<Task<Result<int64_t>>> tasks;
-    tasks.push_back(register_second_broker(bench));
-    tasks.push_back(change_voter_address(bench));
-    const auto done = bench.bench.run(when_all(bench.ports().runtime, std::move(tasks)));
-    EXPECT_EQ(done[1], int64_t{0});
-    ASSERT_FALSE(done[0]);
-    EXPECT_EQ(done[0].error().code, ErrorCode::not_controller);
-
-    const Result<int64_t> epoch = bench.bench.run(register_second_broker(bench));
-    EXPECT_EQ(epoch, bench.image().end.value() - 1);
+TEST(ControllerDriver, ABrokersEpochIsItsRecordsOffsetWheneverTheVotersChange) {
+    int refusals = 0;
+    for (Duration delay{}; delay < std::chrono::milliseconds(6);
+         delay += std::chrono::microseconds(250)) {
+        QuorumBench bench(4);
+        bench.start();
+        // In a large cluster, a worker decides a registration.
+        ASSERT_EQ(bench.bench.run(bench.create("large", 1001)), int16_t{0});
+        std::vector<Task<Result<int64_t>>> tasks;
+        tasks.push_back(register_second_broker(bench));
+        tasks.push_back(change_voter_address(bench, delay));
+        const auto done = bench.bench.run(when_all(bench.ports().runtime, std::move(tasks)));
+        ASSERT_EQ(done[1], int64_t{0});
+        Result<int64_t> epoch = done[0];
+        if (!epoch) {
+            ++refusals;
+            EXPECT_EQ(epoch.error().code, ErrorCode::not_controller);
+            epoch = bench.bench.run(register_second_broker(bench));
+        }
+        ASSERT_TRUE(epoch);
+        for (const metadata::ImagePtr& image : bench.images)
+            EXPECT_EQ(image->broker(BrokerId{2}) != nullptr, image->end.value() > *epoch);
+    }
+    EXPECT_GT(refusals, 0);
 }
 
 TEST(ControllerDriver, SmallSegmentsRollAndAreReadBack) {
