@@ -40,6 +40,15 @@ std::string TieredHistory::event_committed(const Buffer& value) {
     return before == State::copy_finished ? check(event.partition) : std::string();
 }
 
+Offset TieredHistory::max_local_start(const Uuid& topic_id, PartitionIndex index) const {
+    Offset start{0};
+    const auto found = partitions_.find({to_string(topic_id), topic_id, index});
+    if (found == partitions_.end()) return start;
+    for (const auto& [node, replica] : found->second.replicas)
+        start = std::max(start, replica.local_start);
+    return start;
+}
+
 Offset TieredHistory::stored_end(const remote::RemotePartition& name,
                                  const remote::RemoteSegment& segment,
                                  const Replica& replica,

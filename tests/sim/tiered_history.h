@@ -24,6 +24,8 @@ public:
     std::string event_committed(const Buffer& value);
     void topic_deleted(const Uuid& id) { deleted_topics_.insert(id); }
     [[nodiscard]] std::string check_all() const;
+    /// Below this offset, some replica has records only in the remote store.
+    [[nodiscard]] Offset max_local_start(const Uuid& topic_id, PartitionIndex index) const;
 
 private:
     struct Replica {

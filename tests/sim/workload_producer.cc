@@ -28,6 +28,7 @@ struct SentBatch {
 struct Lane {
     explicit Lane(Runtime& runtime) : answered(runtime) {}
     Partition where;
+    Uuid topic_id;
     int16_t acks = -1;
     ProducerId id = kNoProducer;
     ProducerEpoch epoch = kNoProducerEpoch;
@@ -149,6 +150,7 @@ private:
             for (SentBatch& batch : lane.batches) batch.answer = std::unexpected(way.error());
             co_return;
         }
+        lane.topic_id = way->topic;
         lane.running = lane.batches.size();
         for (SentBatch& batch : lane.batches) {
             const Instant patience = deadline();
@@ -207,6 +209,7 @@ private:
         std::deque<SentBatch> again;
         for (SentBatch& batch : lane.batches) {
             const Result<Offset>& answer = *batch.answer;
+            if (is_stored_and_forgotten(lane, batch)) continue;
             const bool is_promised = lane.acks == -1 || (lane.acks == 1 && !world_.is_replicated());
             if (answer && is_promised) {
                 world_.history.acknowledged(lane.where, answer->value(), batch.contents);
@@ -218,6 +221,18 @@ private:
         }
         lane.batches = std::move(again);
         return first;
+    }
+
+    /// A producer snapshot has only the last batch, so a replica may not recognize the retry of one that it has only in
+    /// the remote store (docs/DURABILITY.md). With one writer, a record's sequence is its offset.
+    [[nodiscard]] bool is_stored_and_forgotten(const Lane& lane, const SentBatch& batch) const {
+        const Result<Offset>& result = *batch.answer;
+        if (result || result.error().code != ErrorCode::out_of_order_sequence_number) return false;
+        const Offset end{BatchView(batch.bytes.span()).base_sequence() +
+                         std::ssize(batch.contents)};
+        const bool is_last = batch.number + 1 == lane.next_number;
+        return !is_last && end <= world_.tiered.max_local_start(lane.topic_id,
+                                                                PartitionIndex{lane.where.index});
     }
 
     void complain(Lane& lane, const Error& error, bool first) {
