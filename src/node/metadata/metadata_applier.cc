@@ -60,7 +60,8 @@ Task<Status> MetadataApplier::wait_for_lost_logs(bool may_rebuild) {
 Task<Status> MetadataApplier::load_image() {
     const Instant deadline = lifecycle_.runtime().now() + kFirstImageTimeout;
     while (published_.empty() ||
-           !has_registration(*published_.back().image, config_.id, membership_.epoch())) {
+           (config_.is_broker &&
+            !has_registration(*published_.back().image, config_.id, membership_.epoch()))) {
         if (lifecycle_.failure()) co_return std::unexpected(*lifecycle_.failure());
         auto wait = published_changed_.wait();
         auto interruption = lifecycle_.interrupted().wait();
