@@ -345,7 +345,10 @@ Task<Status> ColdRead::pass_damage(std::string why, std::optional<uint64_t> ends
     auto passing = log_.damage.note(*segment_, std::move(found));
     CO_TRY(const DamagedRange damaged, co_await std::move(passing));
     if (generation_ != log_.view.generation()) co_return Status();
-    if (wanted_.from < damaged.end) co_return std::unexpected(damaged.error());
+    if (wanted_.from < damaged.end) {
+        damage_end_ = damaged.end;
+        co_return std::unexpected(damaged.error());
+    }
     position_ = damaged.resume;
     floor_ = damaged.end;
     if (entry_ && entry_->position < position_) entry_.reset();

@@ -31,6 +31,8 @@ public:
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
+    /// Of a run that failed at a corrupt range: where that ends. Behind a gap, the range may begin after `from`.
+    [[nodiscard]] std::optional<Offset> damage_end() const { return damage_end_; }
     /// The last piece was not in the page cache before.
     [[nodiscard]] bool came_from_disk() const { return came_from_disk_; }
 
@@ -74,6 +76,7 @@ private:
     std::optional<OffsetIndex::Entry> entry_;
     bool doubted_ = false;
     bool met_damage_ = false;
+    std::optional<Offset> damage_end_;
     /// ... and this one, before it, is where the search began instead.
     std::optional<OffsetIndex::Entry> start_;
 };

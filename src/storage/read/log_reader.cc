@@ -152,8 +152,8 @@ void LogReader::prefetch(const Wanted& wanted) {
         read_cache_.prefetch(log_, wanted);
 }
 
-Task<Result<LogSlice>> LogReader::read_any(Offset from, Offset end) {
-    return read_cold({from, std::min(end, log_.view.end()), kScanBytes, true}, /*is_fetch=*/false);
+Task<Result<LogSlice>> LogReader::read_any(Offset from) {
+    return read_cold({from, log_.view.end(), kScanBytes, true}, /*is_fetch=*/false);
 }
 
 std::optional<AbortBounds> LogReader::known_bounds(const SourcePtr& segment) const {
@@ -218,11 +218,15 @@ Task<Result<Offset>> LogReader::search_start(WallTime at, Offset from) {
 
 Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& visitor) {
     while (from < end) {
-        const auto slice = co_await read_any(from, end);
+        const Gate::Pass pass = log_.users.enter();
+        ColdRead reading(log_, {from, std::min(end, log_.view.end()), kScanBytes, true});
+        const auto slice = co_await reading.run();
+        if (!slice) reading.report_unreadable(slice.error());
         const bool damaged = !slice && (slice.error().code == ErrorCode::corrupt ||
                                         slice.error().code == ErrorCode::kafka_storage_error);
-        if (damaged && log_.damage.behind(from) > from) {
-            from = log_.damage.behind(from);
+        const Offset behind = reading.damage_end().value_or(log_.damage.behind(from));
+        if (damaged && behind > from) {
+            from = behind;
             continue;
         }
         if (!slice) co_return std::unexpected(slice.error());

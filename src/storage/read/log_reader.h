@@ -83,7 +83,7 @@ private:
     [[nodiscard]] std::optional<AbortBounds> known_bounds(const SourcePtr& segment) const;
     /// Its indexes are loaded.
     void remember_bounds(const SourcePtr& segment);
-    Task<Result<LogSlice>> read_any(Offset from, Offset end = Offset{INT64_MAX});
+    Task<Result<LogSlice>> read_any(Offset from);
     Task<Result<Offset>> search_start(WallTime at, Offset from);
 
     LogDamage damage_;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/disk/offset_checkpoint.h"
+#include "storage/segment/file_names.h"
 #include "tests/unit/storage/damage_bench.h"
 
 namespace ottla::storage::test {
@@ -301,6 +302,33 @@ TEST(Damage, OfAHeadThatHidesWhereTheNextBatchIsLeavesWhatIsBehindReadable) {
         const bool hurt = base == segment->base() || base == second->first;
         EXPECT_EQ(wrong.empty(), !hurt) << base.value() << ": " << wrong;
     }
+}
+
+TEST(Damage, BehindAGapAtASegmentsEndDoesNotKeepTheLogClosed) {
+    DamageBench bench;
+    bench.start();
+    Log& log = bench.create("t");
+    // As a follower gets them from a compacted log.
+    for (Offset base{0}; log.instance().state().segments().size() < 3; base = base + 10) {
+        BatchOptions options;
+        options.base_offset = base;
+        options.leader_epoch = bench.epoch;
+        const Buffer batch = make_batch(bench.codecs, std::string(200, 'x'), options);
+        ASSERT_TRUE(log.append({.batch = batch.span(), .mode = AppendMode::follower}));
+        bench.wait_until_durable(log);
+    }
+    const Offset end = log.log_end();
+    const std::string path = log.instance().state().segments()[1]->log_path();
+    const std::string epochs = log.instance().state().path_of(kLeaderEpochFile);
+    bench.clean_stop();
+    ASSERT_TRUE(bench.flip(path, 100 * 8));
+    // The start has to read every batch.
+    bench.disown();
+    ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(epochs)));
+    ASSERT_NO_FATAL_FAILURE(bench.start());
+    EXPECT_EQ(bench.find("t")->log_end(), end);
+    ASSERT_EQ(bench.damages.size(), 1U);
+    EXPECT_EQ(bench.damages[0].path, path);
 }
 
 TEST(Damage, OfATopicIdIsNotTakenForAnotherTopic) {
