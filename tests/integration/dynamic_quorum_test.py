@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A quorum whose voters change, as docs/OPERATIONS.md tells it: node 1 founds the cluster alone, and 2 and 3 join it."""
+import contextlib
 import json
 import re
 import shutil
+import signal
 import unittest
 
+from tests.integration.agreement_test import create_on
+from tests.integration.wire import Wire, batch
 from tests.support.harness import LocalCluster, ask, cli, is_ready, states, wait_until
 
 AUTO_JOIN = "controller.quorum.auto.join.enable=true"
@@ -67,6 +71,23 @@ class DynamicQuorum(unittest.TestCase):
             wait_until(lambda: having(second, "leader") in ([2], [3]))
             self.write(second, RECORDS)
             self.expect_records(second, RECORDS)
+
+    def test_a_founder_that_is_cut_off_no_longer_acknowledges_as_the_sole_voter(self):
+        with FoundedAlone() as cluster, contextlib.closing(Wire(cluster.nodes[0].port)) as wire:
+            founder, *others = cluster.nodes
+            wait_until(lambda: having(founder, "observer") == [2, 3])
+            create_on(founder, "t", [1, 2, 3], min_isr=2)
+            wait_until(lambda: wire.produce("t", batch([b"as the sole voter"]), acks=1)[0] == 0)
+            for node in others:
+                cli(founder, "quorum", "add-voter", str(node.number), controller_address(node))
+            self.assertEqual(voters(founder), [1, 2, 3])
+            for node in others:
+                node.process.send_signal(signal.SIGSTOP)
+            try:
+                wait_until(lambda: wire.produce("t", batch([b"alone"]), acks=1)[0] != 0, 20, what="an error")
+            finally:
+                for node in others:
+                    node.process.send_signal(signal.SIGCONT)
 
     def test_voters_are_added_and_removed_by_hand(self):
         with FoundedAlone() as cluster:
