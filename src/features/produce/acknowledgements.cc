@@ -71,15 +71,13 @@ Task<Status> Acknowledgements::wait(PartitionKey key,
     }
 }
 
-Task<Status> Acknowledgements::confirm_leadership(PartitionKey key) {
-    const Partition* partition = partitions_.find(key);
-    if (partition == nullptr) co_return std::unexpected(partitions_.why_missing(key));
-    if (partition->leadership().replicas.size() == 1) co_return Status();
-    const LeaderEpoch epoch = partition->leadership().epoch;
+Task<Status> Acknowledgements::confirm_leadership(PartitionKey key, LeaderEpoch epoch) {
     if (!controller_.has_current_metadata()) co_await controller_.refresh_metadata_validity();
-    partition = partitions_.find(key);
+    const Partition* const partition = partitions_.find(key);
+    const bool is_current =
+        controller_.has_current_metadata() && !handovers_.holds({key.topic_id, key.index});
     if (partition != nullptr && partition->has_led_since(epoch) &&
-        controller_.has_current_metadata() && !handovers_.holds({key.topic_id, key.index}))
+        (is_current || partition->leadership().replicas.size() == 1))
         co_return Status();
     co_return fail(ErrorCode::not_leader_or_follower,
                    "the batch is out of sequence here, but another broker may lead by now");

@@ -45,8 +45,8 @@ public:
                       replication::Appended records,
                       int16_t acks,
                       Instant deadline);
-    /// not_leader_or_follower if another broker may lead the partition by now.
-    Task<Status> confirm_leadership(PartitionKey key);
+    /// not_leader_or_follower if another broker may have led the partition since that epoch.
+    Task<Status> confirm_leadership(PartitionKey key, LeaderEpoch epoch);
 
 private:
     Runtime& runtime_;

@@ -57,8 +57,18 @@ bool is_transient(const AppendOutcome& outcome) {
                         outcome.error().error.code == ErrorCode::not_enough_replicas);
 }
 
-bool is_out_of_order(const AppendOutcome& outcome) {
-    return !outcome && outcome.error().error.code == ErrorCode::out_of_order_sequence_number;
+/// A batch is also out of order if it uses a sequence again (docs/adr/0095). That error must stay final, because the
+/// batch behind it may be stored.
+void note_gap(replication::Partition& partition, AppendItem& item, const Error& error) {
+    if (error.code != ErrorCode::out_of_order_sequence_number) return;
+    const BatchView batch(item.records->span());
+    const auto known = partition.log().producers().find(batch.producer_id());
+    if (known && known->epoch == batch.producer_epoch()) {
+        // Sequences wrap at 2^31.
+        const int64_t ahead = (int64_t{batch.base_sequence()} - known->last_sequence) & INT32_MAX;
+        if (ahead <= 1 || ahead > INT32_MAX / 2) return;
+    }
+    item.gap_epoch = partition.leadership().epoch;
 }
 
 /// Whether the log knows the producer's sequence, and the batch is its next one or a retry.
@@ -214,6 +224,7 @@ AppendOutcome Produce::check_and_append(replication::Partition& partition,
         params.check = item.check.get();
     }
     AppendOutcome outcome = partition.append_as_leader(params, now, codecs_);
+    if (!outcome) note_gap(partition, item, outcome.error().error);
     if (outcome && options.acks == 0)
         acknowledgements_.appended_with_acks_0(item.key, outcome->end);
     // The partition itself keeps the place of a batch only outside transactions.
@@ -332,7 +343,9 @@ Task<Status> Produce::append_entering(AppendQueue::Place queued,
         } else if (Status in_order = check_first_sequence(
                        partitions_, missed_, one.item, options.transaction->entry, runtime().now());
                    !in_order) {
-            const Offset log_start = partitions_.find(one.item.key)->log().log_start();
+            replication::Partition& partition = *partitions_.find(one.item.key);
+            note_gap(partition, one.item, in_order.error());
+            const Offset log_start = partition.log().log_start();
             one.outcome = std::unexpected(
                 replication::AppendRefusal{std::move(in_order).error(), {}, log_start});
         } else if (auto next = try_append(one.item, options, runtime().wall_time(), one.outcome)) {
@@ -388,8 +401,9 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
     }
     if (options.acks == 0) co_return outcomes;
     for (size_t i = 0; i < items.size(); ++i) {
-        if (!is_out_of_order(outcomes[i])) continue;
-        Status leads = co_await acknowledgements_.confirm_leadership(items[i].key);
+        const std::optional<LeaderEpoch> epoch = items[i].gap_epoch;
+        if (!epoch) continue;
+        Status leads = co_await acknowledgements_.confirm_leadership(items[i].key, *epoch);
         if (!leads) outcomes[i] = append_error(std::move(leads).error());
     }
     // The wait for a transaction's coordinator is not the disk's time.

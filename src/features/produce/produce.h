@@ -31,6 +31,8 @@ struct AppendItem {
     std::optional<Buffer> records;
     /// Made at the first attempt to append, if the topic needs one.
     std::shared_ptr<SchemaCheck> check{};
+    /// The leader epoch in which the batch was refused because batches are missing before it.
+    std::optional<LeaderEpoch> gap_epoch{};
 };
 
 struct AppendOptions {

@@ -326,6 +326,30 @@ TEST_F(StaleLeader, ATransactionalBatchBehindARejectedOneGetsARetriableError) {
     EXPECT_EQ(write(3), ErrorCode::out_of_order_sequence_number) << "a real gap";
 }
 
+TEST_F(StaleLeader, WithoutAControllerOnlyAGapInASequenceIsRetriable) {
+    begin({kLeader, kFollower}, "1");
+    const auto write = [&](int32_t sequence, int records) {
+        Codecs codecs;
+        BatchBuilder builder(codecs, {.producer_id = ProducerId{7},
+                                      .producer_epoch = ProducerEpoch{0},
+                                      .base_sequence = sequence});
+        for (int i = 0; i < records; ++i)
+            builder.append(WallTime{1000}, std::nullopt, as_bytes("x"));
+        const auto response =
+            ask_node(kLeader, 9, produce_request(9, "t", {}, 0, *builder.finish()));
+        return ErrorCode{response.responses.at(0).partition_responses.at(0).error_code};
+    };
+    ASSERT_EQ(write(0, 1), ErrorCode::none);
+    ASSERT_EQ(write(1, 1), ErrorCode::none);
+    EXPECT_EQ(write(3, 1), ErrorCode::out_of_order_sequence_number);
+    for (const int32_t controller : {1, 2, 3}) process(controller).pause();
+    world_.run_for(3s);
+    EXPECT_EQ(write(3, 1), ErrorCode::not_leader_or_follower);
+    // The next batch would be stored before a retry of this one, and a client may then report both as delivered.
+    EXPECT_EQ(write(0, 2), ErrorCode::out_of_order_sequence_number);
+    EXPECT_EQ(write(2, 1), ErrorCode::none);
+}
+
 TEST_F(StaleLeader, ATransactionalBatchWaitsForACoordinatorThatMoves) {
     begin({kLeader, kObserver}, "1");
     create("__transaction_state", {kFollower, kObserver, kLeader}, {{"cleanup.policy", "compact"}});
