@@ -27,7 +27,7 @@ struct EncodedDecision : Changes {
     Buffer answer{};
     bool atomic = true;
     std::string warning{};
-    /// If set, the records are valid only at this offset: a broker's epoch or a response may name their place.
+    /// If set, the records are valid only at this offset.
     std::optional<Offset> base{};
     /// If set, it gives the response instead of `answer`, once the requested handovers have ended.
     std::move_only_function<Buffer(const metadata::MetadataImage&)> conclude{};

@@ -325,7 +325,9 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
         return decide(on, request, next_offset, ids, quotas_, now, wall_time);
     };
     CO_TRY(EncodedDecision decision, co_await run_on_worker(runtime_, run, on_worker));
-    decision.base = next_offset;
+    // A broker's epoch and the end of a handover name the place of their records.
+    if (request.key == protocol::ApiKey::broker_registration || !decision.handovers.empty())
+        decision.base = next_offset;
     co_return decision;
 }
 

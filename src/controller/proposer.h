@@ -9,7 +9,7 @@
 //     The broker sessions change at any time, so a worker gets a copy of them.
 //   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
 //   - All batches of a decision are proposed in one step, in which its handovers change too.
-//   - A request's records are written at the offset that its decision has assumed, or not at all.
+//   - A decision that names the offset of its records is written there, or not at all.
 //   - Every write names its cause, for the audit log (automatic_changes.h).
 //   - A broker's request waits for at most one administrative request, and a heartbeat that changes nothing
 //     for none.
