@@ -33,7 +33,7 @@ LACKS_A_PROGRAM = 77
 SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
 # These steps start no real node, so a busy machine only delays them. The first is the most likely to find a fault.
 COMPUTING_STEPS = ("seeds", "asan", "lint")
-# A quarter of the CPU time when the suites want all of it. With less, a seed or a test would reach its timeout.
+# About a quarter of the CPU time beside one busy suite. With much less, a seed or a test would reach its timeout.
 BACKGROUND_NICENESS = 5
 # What these steps would first spend half an hour on. A step still builds what is missing, and reports a failure.
 EARLY_BUILDS = {
@@ -44,6 +44,7 @@ EARLY_BUILDS = {
     "arm64": "tests/suites/arm64/build ottla ottla_unit",
     "builds/plain": "tests/suites/builds/plain/run --show-only",
 }
+BACKGROUND_PACKAGES = ("bench", "clang-format", "clang-tidy", "llvm", "python3-venv")
 BACKGROUND_LOCK = "build/all/background.lock"
 
 Commands = list[list[str]]
@@ -144,12 +145,15 @@ def in_background(root: pathlib.Path, work: Callable[[], None]) -> Iterator[None
 
     def run() -> None:
         os.setsid()
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
         os.nice(BACKGROUND_NICENESS)
         # Linux may share the CPU between sessions first, and then a process's priority counts only within its session.
         with contextlib.suppress(OSError):
             pathlib.Path("/proc/self/autogroup").write_text(str(BACKGROUND_NICENESS))
         work()
 
+    # The background has no terminal, on which sudo could ask for a password.
+    subprocess.call(["./dev", "install", *BACKGROUND_PACKAGES], cwd=root, stdin=subprocess.DEVNULL)
     process = multiprocessing.get_context("fork").Process(target=run)
     with (root / BACKGROUND_LOCK).open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_SH)
@@ -235,6 +239,9 @@ def main(root: pathlib.Path, arguments: list[str]) -> int:
     for name in options.steps:
         results[name] = Result()
     if not options.status:
+        for number in (signal.SIGTERM, signal.SIGHUP):
+            if signal.getsignal(number) != signal.SIG_IGN:
+                signal.signal(number, signal.default_int_handler)
         with contextlib.suppress(KeyboardInterrupt):
             run_side_by_side(root, {name: steps[name] for name in wanted}, results)
     after = current_results(root, list(steps), results)

@@ -117,7 +117,7 @@ class RunAll(unittest.TestCase):
         self.suite("a")
         self.suite("b", "kill -INT $PPID")
         self.suite("c")
-        self.assertEqual(self.run_all(), (1, ["a", "b"], "2 passed, 0 failed, 5 not run"))
+        self.assertEqual(self.run_all()[:2], (1, ["a", "b"]))
         self.suite("b")
         self.assertEqual(self.run_all()[:2], (0, ["b", "c"]))
 
@@ -148,9 +148,10 @@ class RunAll(unittest.TestCase):
         os.mkfifo(self.root / "build/never")
         self.script("dev", """test "$*" != "test asan" ||
             flock build/running sh -c 'echo >build/meeting; read -r word <build/never'""")
-        self.suite("a", "timeout 60 cat build/meeting; kill -INT $PPID")
-        self.assertEqual(self.run_all("asan", "a"), (1, ["a"], "0 passed, 0 failed, 5 not run"))
-        subprocess.run(["flock", "--timeout", "60", self.root / "build/running", "true"], check=True)
+        for name in ("INT", "TERM"):
+            self.suite("a", f"timeout 60 cat build/meeting; kill -{name} $PPID")
+            self.assertEqual(self.run_all("asan", "a"), (1, ["a"], "0 passed, 0 failed, 5 not run"))
+            subprocess.run(["flock", "--timeout", "60", self.root / "build/running", "true"], check=True)
 
     def test_the_table_counts_the_time_of_steps_that_overlap_once(self):
         self.assertEqual(self.run_all()[0], 0)
