@@ -128,10 +128,14 @@ void Tokens::reject_token(std::string_view expected) {
 }
 
 void Tokens::reject_at(int line, int column, std::string_view problem) {
+    if (status_) status_ = invalid("line {}, column {}: {}", line + 1, column + 1, problem);
+}
+
+void Tokens::on_tokenizer_error(int line, int column, std::string_view problem) {
     // Confluent accepts any character after a backslash, as in the pattern "\d+", and "/*" in a comment.
-    if (status_ && !problem.starts_with("Invalid escape sequence") &&
-        !problem.contains("inside block comment"))
-        status_ = invalid("line {}, column {}: {}", line + 1, column + 1, problem);
+    const bool is_accepted =
+        problem.starts_with("Invalid escape sequence") || problem.contains("inside block comment");
+    if (!is_accepted) reject_at(line, column, problem);
 }
 
 }  // namespace ottla::schemas::protobuf

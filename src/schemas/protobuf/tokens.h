@@ -44,13 +44,15 @@ private:
 
     std::string take();
     void reject_at(int line, int column, std::string_view problem);
+    /// Only the tokenizer's own errors may be ignored: it goes on after them, and they quote no input.
+    void on_tokenizer_error(int line, int column, std::string_view problem);
 #if GOOGLE_PROTOBUF_VERSION < 4022000
     void AddError(int line, int column, const std::string& problem) override {
-        reject_at(line, column, problem);
+        on_tokenizer_error(line, column, problem);
     }
 #else
     void RecordError(int line, int column, absl::string_view problem) override {
-        reject_at(line, column, std::string(problem));
+        on_tokenizer_error(line, column, std::string(problem));
     }
 #endif
 

@@ -75,6 +75,8 @@ TEST_F(Protobuf, ADescriptorIsStoredAsTextAndNormalizesLikeItsSource) {
 TEST_F(Protobuf, RefusesInvalidAndOversizedFiles) {
     EXPECT_THAT(error_of(proto3("Missing a = 1;", "import 'm.proto';")), HasSubstr("m.proto"));
     EXPECT_THAT(error_of(proto3("\nint32 a = 1")), HasSubstr("line 2, column 12: expected"));
+    // An error that quotes the input is not one of those that the tokenizer may ignore.
+    EXPECT_THAT(error_of("\"inside block comment\""), HasSubstr("expected a declaration"));
     EXPECT_THAT(error_of("edition = '2023';"), HasSubstr("editions"));
     EXPECT_EQ(parse("/* a/*.proto */ package my-shop-2;")->text(), "package my-shop-2;\n");
     EXPECT_THAT(error_of("AAAA"), HasSubstr("neither"));
