@@ -34,8 +34,11 @@ public:
         committed_end_ = end;
     }
 
-    /// Holds only for a node that has applied the log up to committed_end().
-    [[nodiscard]] Instant valid_until() const { return valid_until_; }
+    /// Holds only for a node that has applied the log up to committed_end(). Callers may keep the result until then,
+    /// so it is near for a sole voter too, which may get peers.
+    [[nodiscard]] Instant valid_until(Instant now) const {
+        return valid_until_ == kNever ? now + kMaxRoundTrip : valid_until_;
+    }
     [[nodiscard]] Offset committed_end() const { return committed_end_; }
 
 private:

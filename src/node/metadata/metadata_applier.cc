@@ -18,8 +18,6 @@ namespace {
 
 constexpr Duration kFirstImageTimeout = std::chrono::seconds(60);
 constexpr Duration kApplyTimeout = std::chrono::seconds(30);
-/// The shards keep the result of metadata_valid_until until then, and a sole voter may get peers.
-constexpr Duration kSoleVoterValidity = std::chrono::milliseconds(300);
 
 }  // namespace
 
@@ -156,9 +154,8 @@ Task<Status> MetadataApplier::show_committed() {
 
 Instant MetadataApplier::metadata_valid_until() {
     const raft::QuorumContact& contact = quorum_.driver().contact();
-    if (applied_end_ < contact.committed_end()) return valid_until_;
-    valid_until_ = contact.valid_until();
-    if (valid_until_ == kNever) valid_until_ = lifecycle_.runtime().now() + kSoleVoterValidity;
+    if (applied_end_ >= contact.committed_end())
+        valid_until_ = contact.valid_until(lifecycle_.runtime().now());
     return valid_until_;
 }
 
