@@ -218,6 +218,8 @@ Result<std::vector<protocol::PartitionRecord>> partition_records(
             placed.isr.resize(1);
         }
         auto record = new_partition(image, id, static_cast<int32_t>(records.size()), placed);
+        // The best copy leads even from a new address, because the others would make it truncate.
+        record.leader = placed.isr.front().value();
         record.leader_epoch = record.partition_epoch =
             static_cast<int32_t>(epoch + metadata::kUndeleteEpochGap);
         for (size_t i = 0; i < record.replicas.size(); ++i) {

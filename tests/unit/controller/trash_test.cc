@@ -6,6 +6,7 @@
 #include "controller/balancer/holdings.h"
 #include "metadata/changes.h"
 #include "metadata/extensions.h"
+#include "metadata/new_addresses.h"
 #include "metadata/trash.h"
 #include "tests/unit/controller/controller_fixture.h"
 
@@ -62,6 +63,17 @@ TEST_F(TrashTest, AnUpgradedClusterKeepsATopicForItsFileDeleteDelay) {
     EXPECT_EQ(entries_at(5999), 1);
     EXPECT_EQ(entries_at(6000), 0);
     EXPECT_EQ(undelete({{1, 5}}), ErrorCode::unknown_topic_id);
+}
+
+TEST_F(TrashTest, TheLongestCopyLeadsAlsoFromANewAddress) {
+    apply(deletion("t"));
+    BrokerRegistrationRequest request = registration(2, 1);
+    request.features.push_back({std::string(metadata::kOttlaVersion), 0, metadata::kTrashLevel});
+    request.features.push_back({std::string(metadata::kNewAddressFeature), 0, 1});
+    apply(controller.register_broker(request, OldIncarnation::may_live, end).records);
+    ASSERT_TRUE(metadata::has_new_address(controller.image(), BrokerId{2}));
+    ASSERT_EQ(undelete({{1, 5}, {2, 9}, {3, 5}}), ErrorCode::none);
+    EXPECT_EQ(partition("u", 0).leader, BrokerId{2});
 }
 
 TEST_F(TrashTest, ANewClusterKeepsItForADay) {
