@@ -99,6 +99,19 @@ class Rights(RightsCase):
         self.assertIn("after the point, an ACL was added: deny User:mallory", errors)
         self.assertEqual(acls(node), ["User:eve sec", "User:mallory sec"])
 
+    def test_a_topic_that_was_undeleted_under_another_name_does_not_get_the_acls_of_its_successor(self):
+        node = self.broker()
+        create(node, "pay", [])
+        do(node, "acl allow alice read topic:pay")
+        point = self.saved_point(node)
+        do(node, "topic delete pay")
+        create(node, "pay", [])
+        do(node, "acl allow bob read topic:pay")
+        do(node, "topic undelete pay --as pay-old")
+        self.saved_point(node)
+        self.come_back(node, "--at", point, "--accept-loss")
+        self.assertEqual(acls(node), ["User:alice pay"])
+
     def test_a_later_topic_stays_protected_under_another_name_and_after_its_deletion(self):
         node = self.broker("allow.everyone.if.no.acl.found=true")
         for topic in ("pay", "wide"):

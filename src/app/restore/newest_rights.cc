@@ -106,7 +106,7 @@ Task<Status> warn_of_untaken_rights(RestoreContext& context,
         newest.plan->image.scram_credentials = plan.image.scram_credentials;
         newest.plan->image.delegation_tokens = plan.image.delegation_tokens;
     }
-    const RightsChanges changes = rights_changes(plan.image, newest.plan->image);
+    const RightsChanges changes = rights_changes(plan.image, plan.added_topics, newest.plan->image);
     warn_of_ignored(context, why, changes.texts);
     warn_of_ignored(context, why, changes.ignored);
     co_return Status();
@@ -140,7 +140,7 @@ Task<Status> take_newest_rights(RestoreContext& context,
                    .lost_secrets = source.lost_secrets,
                    .are_of_point = keeps_own};
     const metadata::MetadataImage newest = source.image;
-    const RightsChanges changes = rights_changes(plan.image, newest);
+    const RightsChanges changes = rights_changes(plan.image, plan.added_topics, newest);
     if (!changes.texts.empty())
         context.inform(fmt::format(
             "the users, tokens and ACLs are those of {}; --point-rights takes the point's", time));

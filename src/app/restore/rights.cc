@@ -19,10 +19,14 @@ using metadata::MetadataImage;
 
 class DeletedTopics {
 public:
-    DeletedTopics(const MetadataImage& point, const MetadataImage& later) {
+    DeletedTopics(const MetadataImage& point,
+                  const std::map<Uuid, AddedTopic>& added,
+                  const MetadataImage& later) {
         for (const auto& [name, topic] : later.topics) others_.insert(name);
         for (const auto& [name, topic] : point.topics) {
-            if (later.topic(topic->id)) {
+            // A topic of the point that has another name later was deleted, and undeleted under that name.
+            const metadata::TopicPtr live = later.topic(topic->id);
+            if (live && (live->name == name || added.contains(topic->id))) {
                 others_.insert(name);
                 continue;
             }
@@ -47,8 +51,10 @@ private:
     std::set<std::string> others_;
 };
 
-void add_acl_changes(const MetadataImage& point, const MetadataImage& later, RightsChanges& found) {
-    const DeletedTopics deleted(point, later);
+void add_acl_changes(const MetadataImage& point,
+                     const MetadataImage& later,
+                     const DeletedTopics& deleted,
+                     RightsChanges& found) {
     std::set<security::Acl> before;
     std::set<security::Acl> after;
     for (const auto& [id, record] : later.acls) after.insert(controller::acl_of(*record));
@@ -253,11 +259,13 @@ RightsChanges closing_rights(const MetadataImage& restored,
     return found;
 }
 
-RightsChanges rights_changes(const MetadataImage& point, const MetadataImage& later) {
+RightsChanges rights_changes(const MetadataImage& point,
+                             const std::map<Uuid, AddedTopic>& added,
+                             const MetadataImage& later) {
     RightsChanges found;
     add_user_changes(point, later, found);
     add_token_changes(point, later, found);
-    add_acl_changes(point, later, found);
+    add_acl_changes(point, later, DeletedTopics(point, added, later), found);
     return found;
 }
 

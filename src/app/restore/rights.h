@@ -33,7 +33,9 @@ struct RightsChanges {
     std::vector<std::string> ignored;
 };
 
+/// `point` has the `added` topics too.
 RightsChanges rights_changes(const metadata::MetadataImage& point,
+                             const std::map<Uuid, AddedTopic>& added,
                              const metadata::MetadataImage& later);
 /// The ACLs that protect the added topics as they were, although they have another name or were
 /// deleted since. `restored` already has the rights of `later`. `trusts_last`: `last_acls` may be used.
