@@ -16,7 +16,7 @@ from tests.integration.mirrors import Procedure, do
 from tests.integration.restore_case import RestoreCase, numbers
 from tests.integration.tiered import (
     LOCAL_START, LOG_END, LOG_START, TIERED, consume, create, doctor, lose_disks, offset, points, produce, report_of,
-    restore, three_nodes, wait_for_backup,
+    restore, three_nodes, wait_for_backup, wait_until_remote,
 )
 from tests.support.harness import Broker, ask, cli, states, wait_until
 
@@ -358,6 +358,136 @@ class LaterRecords(RestoreCase):
         self.assertRegex(self.dry_run(node, *at, "--reattach"), warning)
         self.assertRegex(self.come_back(node, *at, "--reattach"), warning)
         self.assertEqual(consume(node, "gap"), lines(0, 50, 10) + lines(80, 90, 10))
+
+    def compact_by_mistake(self, node):
+        """Returns the options for the point before it, which has 100 values of one key."""
+        create(node, "orders", ["segment.ms=1", "min.cleanable.dirty.ratio=0"])
+        self.write(node, ["orders"], 0, 100)
+        at = ("--at", self.newest_point(node))
+        do(node, "config alter topic orders --set cleanup.policy=compact")
+        produce(node, "orders", [f"key:{line}" for line in lines(100, 101, 10)], *KEYED)
+        wait_until(lambda: len(consume(node, "orders")) < 10)
+        create(node, "marker", [])
+        self.write(node, ["marker"], 0, 1)
+        do(node, "config alter topic orders --set cleanup.policy=delete")
+
+        def is_backed_up_as_plain_topic():
+            point, end = self.newest_point(node), offset(node, "orders", LOG_END)
+            self.write(node, ["orders"], end, end + 1)
+            return "as they were at the point" not in self.dry_run(node, "--at", point, "--reattach")
+
+        wait_until(is_backed_up_as_plain_topic)
+        return (*at, "--reattach")
+
+    def test_values_that_a_mistaken_compaction_removed_come_back_beside_the_later_records(self):
+        for has_copies in ("true", "false"):
+            with self.subTest(has_copies):
+                self.setUp()
+                node = self.broker("log.cleaner.backoff.ms=100", f"ottla.backup.compacted.enable={has_copies}")
+                at = self.compact_by_mistake(node)
+                expected = lines(0, offset(node, "orders", LOG_END), 10)
+                self.come_back(node, *at)
+                self.assertEqual(consume(node, "orders"), expected)
+
+    def test_compacted_segments_do_not_replace_the_records_of_the_point(self):
+        node = self.broker("log.cleaner.backoff.ms=100", "ottla.backup.compacted.enable=false")
+        at = self.compact_by_mistake(node)
+        do(node, "config alter topic orders --set remote.storage.enable=true --set local.retention.ms=1")
+        wait_until_remote(node, "orders")
+        lose_disks(node)
+        self.assert_stops(node, "the topic was compacted since", *at)
+        self.come_back(node, *at, "--accept-loss")
+        self.assertEqual(consume(node, "orders")[:100], lines(0, 100, 10))
+
+    def start_with_remote_records(self):
+        node = self.broker()
+        create(node, "t", TIERED)
+        self.write(node, ["t"], 0, 40)
+        self.upload(node)
+        return node
+
+    def upload(self, node, partitions=1):
+        """Later records of the topic t are only in its tail."""
+        do(node, "config alter topic t --set local.retention.ms=1")
+        wait_until_remote(node, "t", partitions)
+        do(node, "config alter topic t --set local.retention.ms=86400000")
+
+    def test_segments_that_a_restore_gave_up_do_not_replace_the_records_written_since(self):
+        node = self.start_with_remote_records()
+        wait_until(lambda: report_of(restore(node, "--dry-run"))["t", 0]["source"] == "segments")
+        at = ("--at", self.newest_point(node))
+        self.write(node, ["t"], 40, 100)
+        self.upload(node)
+        self.come_back(node, *at, "--accept-loss")
+        self.wait_for_point_of_new_generation(node)
+        idle = ("--at", self.newest_point(node))
+        self.write(node, ["t"], 1040, 1100)
+        self.write(node, ["t"], 1100, 1200)
+        for options in ((), idle):
+            self.come_back(node, *options, "--reattach")
+            self.assertEqual(consume(node, "t"), lines(0, 40, 10) + lines(1040, 1200, 10))
+
+    def wait_for_point_of_new_generation(self, node, count=1):
+        wait_until(lambda: points(node)[-1]["generation"] == points(node)[0]["generation"] + count)
+
+    def test_a_partition_that_is_added_again_does_not_get_the_segments_of_its_predecessor(self):
+        node = self.start_with_remote_records()
+        at = ("--at", self.newest_point(node))
+        do(node, "topic alter t --partitions 2")
+        produce(node, "t", numbers(0, 100), "--partition", "1")
+        self.upload(node, partitions=2)
+        self.come_back(node, *at, "--accept-loss")
+        do(node, "topic alter t --partitions 2")
+        produce(node, "t", ["new"], "--partition", "1")
+        wait_for_backup(node, "t")
+        self.come_back(node)
+        self.assertEqual(consume(node, "t", "--partition", "1"), ["new"])
+
+    def test_a_second_restore_does_not_take_the_segments_of_the_first(self):
+        node = self.start_with_remote_records()
+        chosen = []
+        for first, end in ((40, 50), (50, 100)):
+            self.write(node, ["t"], first, end)
+            chosen.append(self.newest_point(node))
+        self.come_back(node, "--at", chosen[0], "--accept-loss")
+        self.write(node, ["t"], 1050, 1200)
+        self.upload(node)
+        for point in reversed(chosen):
+            self.come_back(node, "--at", point, "--reattach", "--accept-loss")
+            self.assertEqual(consume(node, "t"), lines(0, 100, 10))
+        self.wait_for_point_of_new_generation(node, 3)
+        self.come_back(node, "--reattach")
+        self.assertEqual(consume(node, "t"), lines(0, 100, 10))
+
+    def test_later_partitions_come_back_after_a_restore_has_given_them_up(self):
+        node = self.broker()
+        create(node, "t", [])
+        self.write(node, ["t"], 0, 10)
+        at = ("--at", self.newest_point(node))
+        do(node, "topic alter t --partitions 2")
+        produce(node, "t", ["later"], "--partition", "1")
+        wait_for_backup(node, "t")
+        self.come_back(node, *at, "--accept-loss")
+        self.wait_for_point_of_new_generation(node)
+        self.come_back(node, *at, "--reattach")
+        self.assertEqual(consume(node, "t", "--partition", "1"), ["later"])
+
+    def test_later_records_before_the_first_remote_segment_are_not_given_up_silently(self):
+        node = self.broker()
+        create(node, "other", [])
+        self.write(node, ["other"], 0, 1)
+        at = ("--at", self.newest_point(node), "--reattach")
+        create(node, "tiered", [*TOPICS["tiered"], "segment.bytes=1048576"])
+        self.write(node, ["tiered"], 0, 100)
+        do(node, "config alter topic tiered --set retention.ms=1 --set local.retention.ms=1")
+        wait_until(lambda: offset(node, "tiered", LOG_START) == 100)
+        do(node, "config alter topic tiered --set retention.ms=-1 --set local.retention.ms=86400000")
+        self.write(node, ["tiered"], 100, 3000, 1000)
+        wait_until(lambda: len(list(self.store.glob("tiered-*/0/*.rsm-manifest"))) >= 2)
+        lose_disks(node)
+        self.assert_stops(node, "offsets 0 to 99 lie before a gap", *at)
+        self.come_back(node, *at, "--accept-loss")
+        self.assertTrue(consume(node, "tiered") == lines(100, 3000, 1000))
 
     def test_a_held_point_gets_the_later_records_of_the_partitions_that_lost_nothing(self):
         node = self.broker()

@@ -80,7 +80,7 @@ void append_records(RestoredPartition& partition,
         partition.add_damage(fmt::format("offsets {} to {} were deleted before their backup",
                                          partition.end().value(), from.value() - 1));
     }
-    if (is_whole && next.tail && next.end <= head.end) {
+    if (is_whole && !partition.was_compacted && next.tail && next.end <= head.end) {
         head.tail = next.tail;
         remote::trim_tail(*head.tail, head.end);
         partition.records = std::move(later.records);
@@ -98,9 +98,24 @@ void append_records(RestoredPartition& partition,
     head.written = std::max(head.written, next.written);
 }
 
+/// An empty log starts at its first later segment. Names the later records before that, which only tails have.
+std::string skipped_records(const RestoredPartition& partition,
+                            const std::vector<remote::LaterBackups::Link>& links) {
+    const Offset point_end = partition.stored ? partition.stored->records_end() : Offset{0};
+    const Offset start = partition.head.log_start;
+    for (const auto& [backup, is_whole] : links) {
+        const Offset first = std::max(point_end, backup->end);
+        if (backup->tail && first < std::min(backup->records_end(), start))
+            return fmt::format("offsets {} to {} lie before a gap", first.value(),
+                               start.value() - 1);
+    }
+    return {};
+}
+
 Task<Status> append_links(PointReader& points,
                           RestoredPartition& partition,
                           std::vector<remote::LaterBackups::Link> links) {
+    std::string skipped = skipped_records(partition, links);
     for (const auto& [backup, is_whole] : links) {
         // Also if its records were deleted since.
         if (backup->records_end() == partition.end()) {
@@ -115,6 +130,7 @@ Task<Status> append_links(PointReader& points,
         if (later.head.tail) CO_TRY_STATUS(co_await points.read_tail(later));
         append_records(partition, std::move(later), points.index());
     }
+    if (partition.missing.empty()) partition.missing = std::move(skipped);
     if (!partition.missing.empty()) partition.add_damage(partition.missing);
     co_return Status();
 }
@@ -248,11 +264,18 @@ void LaterRecords::add(const ReadPoint& later, const StoreIndex& index) {
     const metadata::MetadataImage& image = later.plan->image;
     const Settings settings = settings_at(*later.plan);
     for (const auto& [name, topic] : image.topics) {
-        if (topics_.contains(topic->id)) continue;
+        const remote::Coverage coverage = remote::coverage_of(image, settings, name);
+        if (coverage.topic == TopicType::compacted) compacted_.insert(topic->id);
+        const auto partitions = static_cast<int32_t>(topic->partitions.size());
+        if (const auto known = topics_.find(topic->id); known != topics_.end()) {
+            // A restore in between may have given up partitions.
+            known->second.partitions = std::max(known->second.partitions, partitions);
+            continue;
+        }
         topics_[topic->id] = {name,
-                              static_cast<int32_t>(topic->partitions.size()),
+                              partitions,
                               image.config(metadata::ResourceType::topic, name),
-                              remote::coverage_of(image, settings, name),
+                              coverage,
                               later.plan->point.time,
                               image.acls};
     }
@@ -307,6 +330,14 @@ Status LaterRecords::prepare(RestorePlan& plan, Attach attach) const {
     }
     for (RestoredPartition& partition : plan.partitions) {
         const auto later = after(plan, partition);
+        const auto is_copy = [](const auto& one) {
+            return one.backup->kind == StoredKind::batches;
+        };
+        partition.was_compacted = compacted_.contains(partition.name.topic_id) ||
+                                  std::ranges::any_of(later.links, is_copy);
+        partition.has_later_records = later.ends.end > partition.end();
+        const auto& newest = later.links.empty() ? partition.stored : later.links.back().backup;
+        if (!later.is_last && newest && newest->tail) partition.final_epoch = newest->leader_epoch;
         if (!later.is_last || later.links.empty()) continue;
         const remote::PartitionBackup& last = *later.links.back().backup;
         if (last.tail) partition.continued_at = std::max(last.written, last.tail->complete_at);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,8 @@ private:
 
     remote::LaterBackups backups_;
     std::map<Uuid, Topic> topics_;
+    /// In any later point.
+    std::set<Uuid> compacted_;
     std::string metadata_key_;
 };
 

@@ -122,11 +122,23 @@ Status add_partition(RestorePlan& plan, const remote::RemotePartition& name) {
                            {"retention.ms", "-1"}});
 }
 
+/// The start of the history that a restore has begun, or 0. A partition that was added since does not record it,
+/// although the store may have segments of an earlier partition of that number.
+WallTime restored_at(const RestorePlan& plan) {
+    WallTime first{0};
+    if (plan.point.generation == 0) return first;
+    for (const RestoredPartition& partition : plan.partitions) {
+        const WallTime start = partition.head.history_start;
+        if (start > WallTime{0} && (first == WallTime{0} || start < first)) first = start;
+    }
+    return first;
+}
+
 /// Takes the segments of each partition in the order of their starts.
 class Attacher {
 public:
     Attacher(RestorePlan& plan, Attach attach, std::optional<WallTime> loss_at)
-        : plan_(plan), attach_(attach), loss_at_(loss_at) {}
+        : plan_(plan), attach_(attach), loss_at_(loss_at), restored_at_(restored_at(plan)) {}
 
     Status take(const LaterSegment& later) {
         const remote::RemotePartition& name = later.name.partition;
@@ -169,7 +181,10 @@ private:
     }
 
     Status abandon(const LaterSegment& later, std::string_view why) {
-        Abandoned& all = abandoned_.emplace(later.name.partition, Abandoned{why}).first->second;
+        // An undelete may have given the topic another name.
+        const RestoredPartition* const known = find(later.name.partition);
+        const remote::RemotePartition& name = known != nullptr ? known->name : later.name.partition;
+        Abandoned& all = abandoned_.emplace(name, Abandoned{why}).first->second;
         ++all.count;
         all.end = std::max(all.end, later.segment.end);
         return {};
@@ -191,18 +206,26 @@ private:
         const remote::RemoteSegment& segment = later.segment;
         remote::PartitionBackup& head = partition.head;
         const bool is_other = is_after_loss(partition, segment);
-        const bool was_given_up = segment.event_time < head.history_start;
+        const bool was_given_up = segment.event_time < std::max(head.history_start, restored_at_);
         if ((was_given_up && attach_ != Attach::all) ||
             segment.end <= point_ends_.emplace(partition.id(), head.end).first->second)
             return {};
         // The tail has the same records.
         if (attach_ == Attach::none && segment.end <= head.records_end()) return {};
+        // The log may have got other records in their place.
+        if (was_given_up && (!partition.records.empty() || partition.has_later_records)) return {};
+        const LeaderEpoch epoch = segment.epochs.back().epoch;
         const tiering::Lineage lineage{later.epochs, segment.end};
         std::string_view why;
         if (attach_ == Attach::none) {
             why = "were uploaded after the restore point";
         } else if (is_other) {
             why = "are of the history after the loss";
+        } else if (partition.final_epoch &&
+                   int64_t{epoch.value()} - partition.final_epoch->value() > kLeaderEpochJump / 2) {
+            why = "are of the history after another restore";
+        } else if (partition.was_compacted && !partition.records.empty()) {
+            why = "may lack records of the restore point, because the topic was compacted since";
         } else if (later.has_other_records ||
                    (!partition.segments.empty() && lineage.shared_end(partition.segments.back()) <
                                                        std::min(head.end, segment.end))) {
@@ -220,7 +243,7 @@ private:
         partition.segments.push_back(segment);
         if (!head.tail) return {};
         // A later epoch within the tail's offsets means that the log had gone back.
-        if (segment.epochs.back().epoch > head.tail->last_epoch) head.tail = remote::LogTail();
+        if (epoch > head.tail->last_epoch) head.tail = remote::LogTail();
         remote::trim_tail(*head.tail, head.end);
         std::erase_if(partition.records, [&head](const remote::Extent& extent) {
             return extent.end <= head.end || extent.end > head.tail->end;
@@ -231,6 +254,7 @@ private:
     RestorePlan& plan_;
     const Attach attach_;
     const std::optional<WallTime> loss_at_;
+    const WallTime restored_at_;
     std::map<remote::PartitionId, WallTime> other_since_;
     std::map<remote::PartitionId, Offset> point_ends_;
     std::map<remote::RemotePartition, Abandoned> abandoned_;

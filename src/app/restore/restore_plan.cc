@@ -23,7 +23,6 @@ namespace ottla::app::restore {
 namespace {
 
 /// The old cluster may have gone on after its last backup.
-constexpr int64_t kLeaderEpochJump = 10'000;
 constexpr int64_t kProducerIdJump = 1'000'000'000;
 
 /// A broker that stays keeps its replicas, and each new one takes those of one that is gone.

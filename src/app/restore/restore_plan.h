@@ -20,6 +20,9 @@
 
 namespace ottla::app::restore {
 
+/// A restore raises each leader epoch by this much, because the old cluster may have gone on after its last backup.
+inline constexpr int64_t kLeaderEpochJump = 10'000;
+
 struct RestoredPartition {
     remote::RemotePartition name;
     std::vector<int32_t> replicas;
@@ -49,6 +52,11 @@ struct RestoredPartition {
     bool is_joined = false;
     /// At this time, after all losses of other partitions, its leader still had this history.
     WallTime continued_at = kNoTimestamp;
+    /// If another history follows: the last known leader epoch of this one.
+    std::optional<LeaderEpoch> final_epoch;
+    bool has_later_records = false;
+    /// Later tails and segments may lack records of its tail.
+    bool was_compacted = false;
     /// Why they have a gap, although the store has records behind it.
     std::string missing;
     /// The first offset and the end of each range that was deleted before its backup.
