@@ -176,8 +176,12 @@ std::vector<Gap> plan_gaps(const FoundLog& found,
             gap.remedy = remedy_for(config, first == log.first, first < remote_end);
         if (is_accepted && gap.remedy == Gap::Remedy::placeholder) gap.remedy = Gap::Remedy::filler;
         for (const RecordedSegment& one : recorded) {
-            if (one.base < end && one.end > first)
-                gap.max_timestamp = std::max(gap.max_timestamp, one.max_timestamp);
+            if (one.base >= end || one.end <= first || one.bytes == 0) continue;
+            gap.max_timestamp = std::max(gap.max_timestamp, one.max_timestamp);
+            if (one.max_timestamp != kNoTimestamp) continue;
+            // Its records may be new, so retention has to count from now.
+            gap.max_timestamp = kNoTimestamp;
+            break;
         }
         gaps.push_back(gap);
     };

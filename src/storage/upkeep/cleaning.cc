@@ -64,9 +64,13 @@ Error given_up(const LogInstance& log) {
 
 }  // namespace
 
-CleaningPlan plan_of(const LogInstance* log) {
+CleaningPlan plan_of(LogInstance* log) {
     if (log == nullptr || !log->state().config().compacts || !log->state().usable()) return {};
     if (log->state().is_copy() || log->state().is_moving()) return {};
+    // A missing segment may have the marker that aborts a record before it.
+    for (const DamagedRange& range : log->reader().damage().ranges()) {
+        if (range.is_missing && !range.segment.expired()) return {};
+    }
     std::vector<CleanerSegment> segments;
     return plan_cleaning(log->state().config(), cleaner_info_of(*log, segments));
 }

@@ -28,7 +28,7 @@
 namespace ottla::storage {
 
 /// Not due if `log` is null.
-CleaningPlan plan_of(const LogInstance* log);
+CleaningPlan plan_of(LogInstance* log);
 std::string partition_name(const LogInstance& log);
 
 class Cleaning {

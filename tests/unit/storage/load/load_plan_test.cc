@@ -66,6 +66,13 @@ TEST(LoadPlan, AFolderThatMatchesItsEntryIsLoadedFromTheCatalogue) {
     EXPECT_EQ(plan_load(recorded_log(), files_at({0, 10, 20})).source, From::catalogue);
 }
 
+TEST(LoadPlan, AGapWithRecordsOfUnknownAgeHasNoTimestamp) {
+    const FoundLog found = recorded_log(
+        [](CatalogueEntry& entry) { entry.grown.push_back({.base = Offset{20}, .bytes = 200}); });
+    EXPECT_EQ(gaps_of(found, {}, {0}).at(0).max_timestamp, kNoTimestamp);
+    EXPECT_EQ(gaps_of(found, {}, {20}).at(0).max_timestamp, WallTime{1010});
+}
+
 TEST(LoadPlan, AnyOtherSetOfSegmentsDiffers) {
     for (const Listed& files : {files_at({10, 20}), files_at({0, 20}), files_at({0, 10}),
                                 files_at({}), files_at({0, 10, 20, 30}), files_at({0, 5, 10, 20})})

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "storage/directory/kept_folder.h"
+#include "storage/upkeep/cleaning.h"
 #include "tests/unit/storage/damage_bench.h"
 #include "tests/unit/storage/restart_bench.h"
 
@@ -111,6 +112,19 @@ TEST(MissingRecords, ARemovedSegmentIsReportedAtEveryStartAndChangesNoOffset) {
             }
         }
     }
+}
+
+TEST(MissingRecords, TheirLogIsNotCompactedUntilTheyAreBack) {
+    StoppedLog bench;
+    bench.config.compacts = true;
+    const std::string removed = bench.contents(bench.file(2));
+    bench.remove(bench.file(2, "."));
+    bench.start();
+    EXPECT_FALSE(plan_of(&bench.log().instance()).due);
+    bench.clean_stop();
+    bench.bench.disk().put(bench.file(2), removed);
+    bench.start();
+    EXPECT_TRUE(plan_of(&bench.log().instance()).due);
 }
 
 TEST(MissingRecords, RecordsBehindThemSurviveAKillBeforeTheNextCheckpoint) {
