@@ -5,6 +5,8 @@
 
 #include "base/backoff.h"
 #include "base/settings/replication.h"
+#include "config/node_facts.h"
+#include "metadata/directory_ids.h"
 #include "ottla/log.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
@@ -85,6 +87,12 @@ void RequestedMoves::move_caught_up(storage::Log& log, const std::string& log_di
     runtime_.spawn(assign_and_permit(log.name(), key_of(log), log_dir));
 }
 
+bool RequestedMoves::is_kept_offline(const PartitionKey& key) const {
+    const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
+    const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+    return partition != nullptr && partition->directory_of(node_.id) == metadata::kLostDirectory;
+}
+
 /// Until the metadata says so, or nobody wants the move any more.
 Task<> RequestedMoves::assign_and_permit(TopicPartition name,
                                          PartitionKey key,
@@ -92,8 +100,11 @@ Task<> RequestedMoves::assign_and_permit(TopicPartition name,
     const Gate::Pass inside = background_.enter();
     for (Backoff backoff(runtime_, kBackgroundBackoff); inside && !background_.is_closed();) {
         if (store_.moves_to(name) != log_dir) co_return;
-        auto assigning = controller_.assign_directories({{key, log_dir}});
-        const Status assigned = co_await std::move(assigning);
+        Status assigned;
+        if (!is_kept_offline(key)) {
+            auto assigning = controller_.assign_directories({{key, log_dir}});
+            assigned = co_await std::move(assigning);
+        }
         if (assigned) {
             store_.permit_swap(name);
             co_return;
@@ -127,6 +138,13 @@ Task<> RequestedMoves::assign(PartitionKey key, std::string name, std::string lo
     if (!inside) co_return;
     auto telling = controller_.log_moved({key, log_dir});
     (void)co_await std::move(telling);
+    // The repair may just be naming the directory from before the move.
+    for (Backoff backoff(runtime_, kBackgroundBackoff); is_kept_offline(key);) {
+        const Status slept = co_await backoff.sleep();
+        replication::Partition* const partition = partitions_.find(key);
+        if (!slept || background_.is_closed() || partition == nullptr) co_return;
+        log_dir = partition->log().log_dir();
+    }
     auto assigning = controller_.assign_directories({{key, log_dir}});
     const Status assigned = co_await std::move(assigning);
     if (assigned) co_return;

@@ -5,6 +5,9 @@
 // When a copy has everything, the controller is told that the replica is assigned to the other directory; only
 // when that is committed the copy may take the log's place, so that the assigned directory always has the
 // log or a copy of it. A move that ends otherwise assigns the old one again. Belongs to one shard.
+//
+// A move assigns nothing while a repair keeps the replica offline (replication/repair.h), because that would bring it
+// online without its records.
 #pragma once
 
 #include <string>
@@ -25,6 +28,7 @@ public:
     RequestedMoves(const Services& services, Gate& background)
         : Sharded(services.router),
           runtime_(services.ports.runtime),
+          node_(services.node),
           metadata_(services.metadata),
           log_(services.log),
           partitions_(services.partitions),
@@ -46,8 +50,10 @@ public:
 private:
     Task<> assign_and_permit(TopicPartition name, PartitionKey key, std::string log_dir);
     Task<> assign(PartitionKey key, std::string name, std::string log_dir);
+    [[nodiscard]] bool is_kept_offline(const PartitionKey& key) const;
 
     Runtime& runtime_;
+    const NodeFacts& node_;
     const MetadataView& metadata_;
     Logger& log_;
     PartitionTable& partitions_;

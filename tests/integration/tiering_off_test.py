@@ -63,6 +63,38 @@ class TieringOff(unittest.TestCase):
         cli(self.cluster, "topic", "alter", "t", *OFF)
         self.expect_everywhere(200)
 
+    def fill_with_two_directories(self):
+        """Returns the follower's empty directory."""
+        self.fill([1, 2])
+        follower, second = self.replicas[1], self.enterContext(tempfile.TemporaryDirectory())
+        follower.overrides += [f"log.dirs={follower.data},{second}", "replica.alter.log.dirs.io.max.bytes.per.second=1"]
+        follower.restart("stop")
+        self.wait_for_isr(2)
+        return second
+
+    def test_a_follower_with_two_log_directories_stays_offline_until_it_has_copied(self):
+        self.fill_with_two_directories()
+        self.expect_offline_until_copied(self.replicas[1])
+
+    def test_a_follower_whose_log_is_moving_stays_offline_until_it_has_copied(self):
+        target = {"path": self.fill_with_two_directories(), "topics": [{"name": "t", "partitions": [0]}]}
+        with contextlib.closing(Connection(self.replicas[1].port)) as connection:
+            connection.succeed("AlterReplicaLogDirs", 1, {"dirs": [target]})
+        self.expect_offline_until_copied(self.replicas[1])
+        self.replicas[1].wait_for_log("was aborted")
+
+    def expect_offline_until_copied(self, follower):
+        cli(self.cluster, "config", "alter", "brokers", "--set", "follower.replication.throttled.rate=1")
+        cli(self.cluster, "topic", "alter", "t", "--config=follower.replication.throttled.replicas=*", *OFF)
+        follower.wait_for_log("again from its start")
+        # A broker reports the directories of its new logs with its next metadata.
+        for topic in ("later", "last"):
+            cli(self.cluster, "topic", "create", topic, "--replication-factor", "3")
+            produce(self.cluster, topic, ["record"])
+        self.assertEqual((self.state()["isr_ids"], self.state()["offline_replica_ids"]), ([1], [2]))
+        cli(self.cluster, "topic", "alter", "t", "--config=follower.replication.throttled.replicas=")
+        self.wait_for_isr(2)
+
     def test_the_leader_stops_before_its_followers_have_copied(self):
         self.fill([1, 3, 2])
         cli(self.cluster, "topic", "alter", "t", *OFF)

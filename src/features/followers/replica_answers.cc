@@ -209,7 +209,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key,
     }
     partition->learn_ends(epoch, Offset{data.high_watermark}, Offset{data.log_start_offset});
     if (partition->log().log_end() >= Offset{data.high_watermark}) {
-        replicas_.repairs().caught_up(partition->log_name());
+        replicas_.repairs().caught_up(*partition);
     }
 }
 
@@ -305,13 +305,18 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     replication::Partition* const partition = find(parting.key);
     if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
         may_lose_committed(*partition, node_, parting.leaders)) {
-        if (!is_isr_member(*partition, node_.id)) {
+        // An empty log must not be elected. So it waits until the leader has removed it from the ISR, and then
+        // leaves the ELR.
+        const bool is_eligible =
+            std::ranges::count(partition->leadership().eligible, node_.id) != 0;
+        bool waits = is_isr_member(*partition, node_.id);
+        if (is_eligible) waits = co_await replicas_.repairs().withdraw(parting.key);
+        if (!waits) {
             co_await replicate_again(
                 parting.key, "it has records from before a quorum recovery that the leader lacks",
                 true);
             co_return Status();
         }
-        // An empty log must not be in the ISR, so it waits until the leader has removed it.
         set_reshaping(parting.key, parting.epoch, false);
         if (followed_.contains(parting.key)) rest(parting.key, 1s);
         co_return Status();

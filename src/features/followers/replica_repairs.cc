@@ -122,9 +122,13 @@ bool ReplicaRepairs::is_giving_way(replication::Partition& partition) const {
                                      runtime_.now()) == Step::go_offline;
 }
 
-void ReplicaRepairs::caught_up(const TopicPartition& name) {
-    const auto entry = entries_.find(name);
-    if (entry != entries_.end()) entry->second.repair.caught_up();
+void ReplicaRepairs::caught_up(replication::Partition& partition) {
+    const auto entry = entries_.find(partition.log_name());
+    if (entry == entries_.end()) return;
+    // This is still the log that is about to be deleted.
+    if (entry->second.recreated_in == partition.leadership().epoch && refill_point(partition.log()))
+        return;
+    entry->second.repair.caught_up();
 }
 
 Task<> ReplicaRepairs::run() {
@@ -168,7 +172,7 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
     switch (entry.repair.next(*state, self, min_in_sync, runtime_.now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
-        case Step::withdraw: co_await withdraw(key); break;
+        case Step::withdraw: (void)co_await withdraw(key); break;
         case Step::truncate: co_await truncate(key, entry); break;
         case Step::go_online: co_await go_online(*partition, entry); break;
         case Step::done: co_return replication::has_remote_gap(partition->log());
@@ -178,6 +182,10 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
 
 void ReplicaRepairs::note_missing(replication::Partition& partition, Entry& entry) {
     storage::Log& log = partition.log();
+    if (!refill_point(log)) {
+        entry.recreated_in = kNoLeaderEpoch;
+        entry.check = {};
+    }
     const bool has_gap = replication::has_remote_gap(log) &&
                          (!partition.replicas().is_leading() || lead_with_gap(partition, entry));
     std::optional<Offset> first =
@@ -266,13 +274,15 @@ Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entr
                                               damage ? "is corrupt" : "lacks records"));
 }
 
-/// Other controllers would store the reserved id. With them the replica waits until enough others are in sync.
-Task<> ReplicaRepairs::withdraw(PartitionKey key) {
+/// Other controllers would store the reserved id. With them a repair waits until enough others are in sync.
+Task<bool> ReplicaRepairs::withdraw(PartitionKey key) {
     const metadata::MetadataImage& image = metadata_.image();
-    if (metadata::first_node_below(image, metadata::kUnverifiedCopiesLevel) != kNoBroker) co_return;
+    if (metadata::first_node_below(image, metadata::kUnverifiedCopiesLevel) != kNoBroker)
+        co_return false;
     std::vector<PartitionKey> keys{key};
     (void)co_await assign_reserved_directory(controller_, image.broker(node_.id),
                                              metadata::kAbsentDirectory, std::move(keys));
+    co_return true;
 }
 
 /// Only a new log can begin with a batch that reaches below the log start.

@@ -37,7 +37,9 @@ public:
     [[nodiscard]] bool is_giving_way(replication::Partition& partition) const;
     /// Null unless this follower has missing segments or a remote gap. Valid until the caller suspends.
     [[nodiscard]] replication::LeaderCheck* leader_check(replication::Partition& partition);
-    void caught_up(const TopicPartition& name);
+    void caught_up(replication::Partition& partition);
+    /// Asks the controller to take this replica out of the ISR and the ELR. False if some node is too old for that.
+    Task<bool> withdraw(PartitionKey key);
     Task<> close();
 
 private:
@@ -48,7 +50,7 @@ private:
         bool is_unusable = false;
         bool has_reported_gap = false;
         replication::LeaderCheck check;
-        /// The leader epoch in which a new log was requested.
+        /// The leader epoch in which a new log was requested, until that is open.
         LeaderEpoch recreated_in = kNoLeaderEpoch;
     };
     Entry& entry_of(const TopicPartition& name);
@@ -63,7 +65,6 @@ private:
     /// Those without damage, of which a full disk has many, in one request each way.
     Task<> report_gathered();
     Task<> go_offline(replication::Partition& partition, Entry& entry);
-    Task<> withdraw(PartitionKey key);
     Task<> truncate(PartitionKey key, Entry& entry);
     Task<> recreate(replication::Partition& partition, Entry& entry);
     Task<> go_online(replication::Partition& partition, Entry& entry);
