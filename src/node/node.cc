@@ -150,17 +150,22 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     CO_TRY_STATUS(co_await metadata_.wait_for_lost_logs(recovery_.may_rebuild()));
     partitions_.inventory().set_evidence(recovery_.deletion_evidence());
     if (facts_.is_broker) {
-        std::vector<storage::FoundLog> absent = storage_.directories().absent_logs();
+        LogDirectories& directories = storage_.directories();
+        std::vector<storage::FoundLog> absent = directories.absent_logs();
         std::erase_if(absent, [this](const storage::FoundLog& log) {
             return trash().directory_of({log.topic_id, log.name.partition}).has_value();
         });
-        const bool lacks_logs = partitions_.inventory().add_missing(*quorum_.image(), absent);
-        CO_TRY_STATUS(co_await registration_.register_broker(std::move(listeners), lacks_logs));
+        const MissingLogs missing = partitions_.inventory().add_missing(
+            *quorum_.image(), std::move(absent), directories.served());
+        directories.forget_absent_logs_except(missing.names);
+        CO_TRY_STATUS(
+            co_await registration_.register_broker(std::move(listeners), missing.has_lost_any));
     }
     CO_TRY_STATUS(co_await metadata_.load_image());
     runtime.spawn(metadata_.run([this] { requests_.assign_misplaced(); }));
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(lifecycle_.retries()));
     co_await recovery_.finish();
+    if (recovery_.is_reviewing()) runtime.spawn(finish_review());
     runtime.spawn(watch_.log_outages());
     metadata_.watch_stalls();
     if (facts_.is_broker) {
@@ -171,6 +176,19 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     requests_.assign_misplaced();
     partitions_.inventory().report_strays();
     co_return Status();
+}
+
+/// Otherwise the next start distrusts the trash again, as it must for the logs of a directory that is offline now.
+Task<> Node::finish_review() {
+    const Gate::Pass pass = lifecycle_.background().enter();
+    if (!pass || std::ranges::any_of(storage_.directories().served(),
+                                     [](const auto& one) { return one.failure.has_value(); }))
+        co_return;
+    while (partitions_.has_logs_to_set_aside()) {
+        if (lifecycle_.is_stopping()) co_return;
+        co_await lifecycle_.sleep_for(std::chrono::milliseconds(100));
+    }
+    co_await recovery_.finish_review();
 }
 
 Task<> Node::hand_over() {

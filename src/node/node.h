@@ -63,6 +63,7 @@ public:
 private:
     Task<Status> open_quorum();
     [[nodiscard]] Status check_found_settings() const;
+    Task<> finish_review();
     Task<> close_partitions();
 
     broker::NodeFacts& facts_;

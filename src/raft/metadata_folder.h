@@ -26,6 +26,8 @@ namespace ottla::raft {
 /// compare the two.
 inline constexpr std::string_view kDivergedMarker = ".ottla-diverged";
 inline constexpr std::string_view kUnreviewedMarker = ".ottla-unreviewed";
+/// In its place afterwards, until the logs that the successor does not explain are set aside.
+inline constexpr std::string_view kUnsortedMarker = ".ottla-unsorted";
 /// In the folder itself: a recovery has formatted this node, which has not registered since.
 inline constexpr std::string_view kRebuildMarker = ".ottla-rebuild";
 /// In the folder itself: `ottla restore` has written this node, which has not joined since.

@@ -103,6 +103,14 @@ class Commands(unittest.TestCase):
             read = cli(broker, "consume", "left-behind", "--from-beginning", "--max-messages", "2").stdout
             self.assertEqual(read, b"one\ntwo\n")
 
+    def test_storage_close_refuses_the_directories_of_two_nodes(self):
+        with Broker() as first, Broker() as second:
+            for broker in (first, second):
+                cli(broker, "produce", "t", stdin=b"one\n")
+                broker.kill()
+            done = run(OTTLA, "storage", "close", first.data, second.data, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(b"belong to different nodes", done.stderr)
 
     def test_a_consumer_outlives_its_broker_and_says_once_that_it_waits(self):
         with Broker() as broker:

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """An operator removes or cuts the files of stopped nodes."""
 
+import itertools
 import os
 import shutil
+import socket
 import tempfile
 import unittest
 from collections.abc import Callable
@@ -13,7 +15,7 @@ from tests.integration.segments import batches
 from tests.integration.tiered import (
     FAST, LAST_UPLOADED, LOCAL_START, LOG_END, LOG_START, consume, create, offset, produce, three_nodes,
 )
-from tests.support.harness import Broker, LocalCluster, ask, cli, run, wait_until
+from tests.support.harness import OTTLA, Broker, LocalCluster, ask, cli, run, wait_until
 
 RECORDS = [f"{number:05d} {'x' * 2000}" for number in range(2200)]
 PLAIN = ["segment.bytes=1048576", "retention.ms=-1"]
@@ -90,6 +92,25 @@ class OneNode(unittest.TestCase):
             node.restart("kill")
             for topic in HABITS:
                 self.assertEqual(consume(node, topic), [*left[topic], "more"])
+
+    def test_a_removed_folder_is_remembered_until_a_start_has_recreated_it(self) -> None:
+        def fail_to_listen(node: Broker) -> None:
+            with socket.create_server(("127.0.0.1", node.port)):
+                self.assertIn(b"Address already in use", run(*node.command(), check=False).stderr)
+
+        def close_offline(node: Broker) -> None:
+            run(OTTLA, "storage", "close", node.data)
+
+        for stop, interrupt in itertools.product((Broker.stop, Broker.kill), (fail_to_listen, close_offline)):
+            with self.subTest(f"{stop.__name__}, {interrupt.__name__}"), Broker() as node:
+                produce(node, "t", ["one", "two"])
+                node.restart("stop")
+                stop(node)
+                shutil.rmtree(Path(node.data, "t-0"))
+                interrupt(node)
+                interrupt(node)
+                node.start()
+                self.assertEqual(offset(node, "t", LOG_END), 2)
 
     def test_a_copy_is_compared_too(self) -> None:
         for pattern in ("*", "."):

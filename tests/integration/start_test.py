@@ -15,6 +15,7 @@ import tempfile
 import time
 import unittest
 
+from tests.integration.messages import Connection
 from tests.integration.wire import Wire, batch
 from tests.support.harness import OTTLA, Broker, cli, free_port, run
 
@@ -381,6 +382,27 @@ class Directories(unittest.TestCase):
             broker.restart("stop")  # Once is enough.
             read = cli(broker, "consume", "t", "--from-beginning", "--idle-ms", "500").stdout
             self.assertEqual(read, b"kept\n")
+
+    def test_a_moved_log_on_a_disk_that_was_given_up_does_not_replace_its_successor(self):
+        with Broker() as broker:
+            first, second = broker.data, os.path.join(broker.directory, "second")
+            cli(broker, "produce", "t", stdin=b"old\nold\n")
+            broker.overrides = [f"log.dirs={first},{second}"]
+            broker.restart("stop")
+            with contextlib.closing(Connection(broker.port)) as connection:
+                target = {"path": second, "topics": [{"name": "t", "partitions": [0]}]}
+                connection.succeed("AlterReplicaLogDirs", 1, {"dirs": [target]})
+            broker.wait_for_log("has moved to")
+            broker.stop()
+            os.rename(second, second + ".dead")
+            lost = re.search(r"ottla.lost.directories=\S{22}", self.refused(broker))[0]
+            broker.overrides = [lost]
+            broker.start()
+            cli(broker, "produce", "t", stdin=b"new\n")
+            broker.overrides = [f"log.dirs={first},{second}.dead"]
+            broker.restart("stop")
+            self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
+            broker.wait_for_log("exists in both")
 
     def test_a_deleted_meta_properties_is_named(self):
         with Broker() as broker:

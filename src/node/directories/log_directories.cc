@@ -371,6 +371,10 @@ std::vector<storage::FoundLog> LogDirectories::absent_logs() const {
     return logs;
 }
 
+void LogDirectories::forget_absent_logs_except(const std::set<TopicPartition>& names) {
+    for (const auto& one : directories_) one->forget_absent_logs_except(names);
+}
+
 std::vector<storage::FoundCopy> LogDirectories::copies() const {
     std::vector<storage::FoundCopy> copies;
     for (const auto& directory : directories_) {
@@ -443,6 +447,13 @@ Task<Status> LogDirectories::close(std::vector<std::vector<storage::LogCheckpoin
                                    BrokerEpoch broker_epoch,
                                    std::optional<storage::MetadataEnd> metadata) {
     for (size_t i = 0; i < directories_.size(); ++i) {
+        const auto copy = storage::find_copy_without_log(*directories_[i], pointers());
+        if (copy && !offline_.empty()) {
+            directories_[i]->warn(fmt::format(
+                "{} is not closed cleanly, because an offline directory may have the log of {}",
+                directories_[i]->path(), *copy));
+            continue;
+        }
         const auto held = i == 0 ? metadata : std::nullopt;
         CO_TRY_STATUS(
             co_await directories_[i]->close(std::move(checkpoints[i]), broker_epoch, held));

@@ -10,6 +10,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,7 @@ public:
     [[nodiscard]] std::vector<storage::FoundLog> logs() const;
     /// As LogDirectory::absent_logs.
     [[nodiscard]] std::vector<storage::FoundLog> absent_logs() const;
+    void forget_absent_logs_except(const std::set<TopicPartition>& names);
     [[nodiscard]] std::vector<storage::FoundCopy> copies() const;
     [[nodiscard]] std::vector<storage::KeptLog> kept_logs() const;
     /// The previous run has closed a directory cleanly. An added or failed one says nothing about that run.

@@ -281,7 +281,9 @@ Task<Status> NodeStorage::close(BrokerEpoch epoch,
     }
     // Without a registration of this process the epoch of the last one holds.
     if (epoch.value() < 0) epoch = directories_->previous_broker_epoch();
-    co_return co_await directories_->close(std::move(together), epoch, metadata_end);
+    const Status result = co_await directories_->close(std::move(together), epoch, metadata_end);
+    log_warnings();
+    co_return result;
 }
 
 }  // namespace ottla::node

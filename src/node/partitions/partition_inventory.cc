@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "metadata/trash.h"
@@ -98,14 +99,23 @@ void PartitionInventory::take_copies(FileWork& work) {
     });
 }
 
-bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
-                                     const std::vector<storage::FoundLog>& absent) {
+MissingLogs PartitionInventory::add_missing(const metadata::MetadataImage& image,
+                                            std::vector<storage::FoundLog> absent,
+                                            std::span<const storage::ServedDirectory> directories) {
+    // Both directories of a move may list a log, and only one of them with all its records.
+    std::ranges::sort(absent, std::greater(), [](const storage::FoundLog& log) {
+        return log.end.value_or(log.recovery_point);
+    });
+    std::set<Uuid> online;
+    for (const storage::ServedDirectory& one : directories) {
+        if (!one.failure) online.insert(one.directory_id);
+    }
     // An undelete may have given a log another name than the one that a catalogue still lists.
     std::set<broker::PartitionKey> renamed;
     if (!absent.empty()) {
         for (const auto& [name, log] : unclaimed_) renamed.insert({log.topic_id, name.partition});
     }
-    bool any = false;
+    MissingLogs missing;
     for (const storage::FoundLog& log : absent) {
         if (renamed.contains({log.topic_id, log.name.partition})) continue;
         const metadata::Partition* const partition =
@@ -113,6 +123,12 @@ bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
         if (partition == nullptr || !partition->has_replica(config_.id) ||
             unclaimed_.contains(log.name))
             continue;
+        // The entry may be that of a future replica, or older than a move. Such a replica stays offline.
+        if (online.size() < directories.size() &&
+            (has_copy(log.name) || !online.contains(partition->directory_of(config_.id)))) {
+            missing.names.insert(log.name);
+            continue;
+        }
         log_.write(LogLevel::warning,
                    fmt::format("{}/{}-{} had records but is missing: recreating it without them; "
                                "other replicas are preferred as leader",
@@ -122,14 +138,15 @@ bool PartitionInventory::add_missing(const metadata::MetadataImage& image,
             std::ranges::count(partition->eligible, config_.id) == 0 &&
             std::ranges::count(partition->last_known_eligible, config_.id) == 0)
             continue;
-        any = true;
+        missing.names.insert(log.name);
+        missing.has_lost_any = true;
         const bool keeps_offsets =
             !metadata::must_withdraw({image, log.topic_id}, *partition, config_.id) &&
             image.topic(log.topic_id)->name == log.name.topic &&
             (!config_.object_stores.empty() || !is_tiered(image, log.name.topic));
         if (keeps_offsets) unclaimed_.emplace(log.name, log);
     }
-    return any;
+    return missing;
 }
 
 Status PartitionInventory::refuse_tiered_logs(const metadata::MetadataImage& image) {

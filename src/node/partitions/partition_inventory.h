@@ -5,6 +5,8 @@
 #pragma once
 
 #include <map>
+#include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -32,6 +34,13 @@ struct ObsoleteLog {
     Fate fate = Fate::unexplained;
 };
 
+/// The logs that the cluster counts on, and that no online directory has.
+struct MissingLogs {
+    std::set<TopicPartition> names;
+    /// False if an offline directory may have each of them.
+    bool has_lost_any = false;
+};
+
 class PartitionInventory {
 public:
     PartitionInventory(const broker::NodeFacts& config, Logger& log) : config_(config), log_(log) {}
@@ -54,10 +63,11 @@ public:
 
     /// On a node without a store, fails if a directory has a log of a tiered topic (tiered_topics.h). Such logs stay closed.
     [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
-    /// Before any claim: logs those of `absent` that no directory has. True if the cluster counts on one of them.
-    /// Those are opened with their offsets and all records missing, so that no follower truncates to an empty log.
-    [[nodiscard]] bool add_missing(const metadata::MetadataImage& image,
-                                   const std::vector<storage::FoundLog>& absent);
+    /// Before any claim: logs those of `absent` that no directory can have. If the cluster counts on them, they are
+    /// opened with their offsets and all records missing, so that no follower truncates to an empty log.
+    [[nodiscard]] MissingLogs add_missing(const metadata::MetadataImage& image,
+                                          std::vector<storage::FoundLog> absent,
+                                          std::span<const storage::ServedDirectory> directories);
     /// Logs what is still unclaimed. Call it after an image that is up to date has been applied.
     void report_strays() const;
 

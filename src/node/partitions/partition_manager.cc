@@ -14,6 +14,7 @@
 #include "config/topic_config.h"
 #include "metadata/balancer_state.h"
 #include "metadata/changes.h"
+#include "metadata/directory_ids.h"
 #include "metadata/min_isr.h"
 #include "metadata/trash.h"
 #include "metadata/undelete.h"
@@ -262,6 +263,7 @@ Task<> PartitionManager::plan_obsolete(const metadata::MetadataImage& image,
         FileWork work = work_on_found(FileWork::Kind::discard, std::move(log));
         if (fate == Fate::unexplained) {
             work.keep_as = trash_.as_unexplained(image, work.key, work.name);
+            unexplained_.emplace(work.log_dir, work.name);
         } else if (fate == Fate::trash) {
             work.keep_as = {work.name, work.key.topic_id, storage::KeepReason::deleted};
         } else if (fate == Fate::rename) {
@@ -400,7 +402,10 @@ bool PartitionManager::plan_log(const metadata::MetadataImage& image,
         role.is_offline = role.must_report_offline = true;
     if (role.is_tiered || role.is_offline) return true;
     inventory_.take_copies(files);
-    placement_.note_misplaced(partition, files);
+    // A repair that recreates a log brings it online itself, once it has caught up. Before that, its leader would
+    // add it to the ISR for the end of the old log.
+    if (!image_ || partition.directory_of(facts_.id) != metadata::kLostDirectory)
+        placement_.note_misplaced(partition, files);
     const TopicPartition folder = placement_.folder_of(files.name);
     const bool is_free = turns_.is_free(folder) && !plan.names_in_use.contains(folder) &&
                          !blocked_.contains({files.log_dir, folder});
@@ -513,6 +518,7 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
                 metadata::must_withdraw({*image_, work.key.topic_id}, *partition, facts_.id))
                 withdrawing_.insert(work.key);
         }
+        if (work.keep_as && work.kept) unexplained_.erase({work.log_dir, work.name});
         trash_.on_end(work);
     }
     std::erase_if(works, [](const FileWork& work) { return !work.lacks_space; });

@@ -68,6 +68,8 @@ public:
     }
     /// The replicas that get no log until they have left the ISR and the ELR (metadata/undelete.h).
     [[nodiscard]] const std::set<broker::PartitionKey>& withdrawing() const { return withdrawing_; }
+    /// Logs that the start found and the metadata does not explain are still under their names.
+    [[nodiscard]] bool has_logs_to_set_aside() const { return !unexplained_.empty(); }
 
 private:
     using FilesByShard = std::map<ShardIndex, std::vector<FileWork>>;
@@ -142,6 +144,8 @@ private:
     Trash trash_;
     /// The directories and names of logs that could not be removed.
     std::set<std::pair<std::string, TopicPartition>> blocked_;
+    /// Those of has_logs_to_set_aside.
+    std::set<std::pair<std::string, TopicPartition>> unexplained_;
     std::set<broker::PartitionKey> withdrawing_;
     size_t compared_logs_ = 0;
     bool is_closing_ = false;

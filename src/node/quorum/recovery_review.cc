@@ -61,7 +61,9 @@ Task<Status> RecoveryReview::open(std::string folder) {
     for (const std::string& path : replaced) {
         CO_TRY(const bool diverged, co_await has_marker(files, path, raft::kDivergedMarker));
         CO_TRY(const bool unreviewed, co_await has_marker(files, path, raft::kUnreviewedMarker));
+        CO_TRY(const bool unsorted, co_await has_marker(files, path, raft::kUnsortedMarker));
         has_diverged_ = has_diverged_ || diverged;
+        if ((unreviewed || unsorted) && config_.is_broker) unsorted_.push_back(path);
         if (unreviewed && config_.is_broker) unreviewed_.push_back(path);
     }
     CO_TRY(may_rebuild_, co_await has_marker(files, folder_, raft::kRebuildMarker));
@@ -150,17 +152,25 @@ Task<Status> RecoveryReview::wait_for(std::string what) {
 
 metadata::DeletionEvidence RecoveryReview::deletion_evidence() const {
     // A quorum that never knew this broker may have been founded anew.
-    if (!unreviewed_.empty() || quorum_.image()->broker(config_.id) == nullptr)
+    if (is_reviewing() || quorum_.image()->broker(config_.id) == nullptr)
         return {.trusts_assignments = false, .trusts_trash = false};
     return {quorum_.driver().found().topics(), !has_replaced_};
 }
 
 Task<> RecoveryReview::finish() {
     FileSystem& files = lifecycle_.ports().files;
-    for (const std::string& folder : unreviewed_)
-        co_await remove_marker(files, folder, raft::kUnreviewedMarker);
+    for (const std::string& folder : unreviewed_) {
+        (void)co_await files.rename(storage::join_path(folder, raft::kUnreviewedMarker),
+                                    storage::join_path(folder, raft::kUnsortedMarker));
+        (void)co_await files.sync_directory(folder);
+    }
     if (may_rebuild_) co_await remove_marker(files, folder_, raft::kRebuildMarker);
     if (is_restored_) co_await remove_marker(files, folder_, raft::kRestoredMarker);
+}
+
+Task<> RecoveryReview::finish_review() {
+    for (const std::string& folder : unsorted_)
+        co_await remove_marker(lifecycle_.ports().files, folder, raft::kUnsortedMarker);
 }
 
 }  // namespace ottla::node

@@ -26,6 +26,9 @@ public:
     [[nodiscard]] metadata::DeletionEvidence deletion_evidence() const;
     /// The broker has registered and is live.
     Task<> finish();
+    [[nodiscard]] bool is_reviewing() const { return !unsorted_.empty(); }
+    /// Later starts trust the trash again. So every log that the metadata does not explain has been set aside.
+    Task<> finish_review();
 
     /// A replaced log has records that the recovered one lacks.
     [[nodiscard]] bool has_diverged() const { return has_diverged_; }
@@ -42,6 +45,8 @@ private:
     QuorumMember& quorum_;
     std::string folder_;
     std::vector<std::string> unreviewed_;
+    /// With the unreviewed ones.
+    std::vector<std::string> unsorted_;
     bool has_replaced_ = false;
     bool has_diverged_ = false;
     bool may_rebuild_ = false;

@@ -73,6 +73,23 @@ Task<Status> serve_and_close(Ports ports, Opened& opened, StorageSettings settin
     co_return co_await directory.close(store.checkpoints(directory.path()), opened.epoch);
 }
 
+/// The replicas of two nodes would be taken for an interrupted move, and one of them might be deleted.
+Status check_one_node(const std::vector<LogDirectory*>& directories) {
+    const LogDirectory* first = nullptr;
+    for (const LogDirectory* const one : directories) {
+        if (!one->meta()) continue;
+        if (first == nullptr) first = one;
+        if (one->meta()->node_id == first->meta()->node_id &&
+            one->meta()->cluster_id == first->meta()->cluster_id)
+            continue;
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{} and {} belong to different nodes: run the command once for "
+                                "each node, with all of its log directories",
+                                first->path(), one->path()));
+    }
+    return {};
+}
+
 Error in_directory(const std::string& path, const Error& why) {
     return {why.code, fmt::format("{}: {}", path, why.detail)};
 }
@@ -90,6 +107,16 @@ Task<Status> close_directories(Ports ports,
         if (!opened) co_return std::unexpected(in_directory(path, opened.error()));
         directories.push_back(opened->directory.get());
         all.push_back(*std::move(opened));
+    }
+    CO_TRY_STATUS(check_one_node(directories));
+    for (const LogDirectory* const directory : directories) {
+        const auto copy = find_copy_without_log(*directory, directories);
+        if (!copy || options.accepts_loss) continue;
+        co_return fail(ErrorCode::not_found,
+                       fmt::format("{} is an unfinished copy of a log that none of these "
+                                   "directories has: name all log directories of the node, or add "
+                                   "--accept-loss to remove it",
+                                   *copy));
     }
     CO_TRY_STATUS(co_await resolve_interrupted_moves(ports.files, std::move(directories)));
     for (Opened& one : all) {

@@ -11,6 +11,30 @@
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::storage {
+namespace {
+
+CatalogueEntry recovered_entry(const FoundLog& log) {
+    CatalogueEntry entry;
+    if (log.entry) entry = *log.entry;
+    if (!log.entry && log.epochs) {
+        entry.epochs_known = true;
+        entry.epochs = *log.epochs;
+    }
+    entry.log_end = log.end;
+    entry.complete = log.complete;
+    entry.snapshot_lost = log.snapshot_lost;
+    entry.name = log.name;
+    entry.topic_id = log.topic_id;
+    entry.recovery_point = log.recovery_point;
+    entry.log_start = log.log_start;
+    entry.tiered_start = log.tiered_start;
+    entry.high_watermark = log.high_watermark;
+    entry.cleaned = log.cleaned;
+    entry.instance = entry.group = 0;
+    return entry;
+}
+
+}  // namespace
 
 /// Without a proof that nobody else has been here they are worth nothing: the guard folder after a crash,
 /// after a clean stop the checksums of that stop, which name them all. A copy has a proof of its own.
@@ -59,29 +83,13 @@ Task<Result<KnownLogs>> read_catalogues(FileSystem& files,
 Task<Buffer> encode_recovered(Runtime& runtime,
                               Uuid directory_id,
                               std::set<uint64_t> replaced,
-                              std::span<const FoundLog> logs) {
+                              std::span<const FoundLog> logs,
+                              std::span<const FoundLog> absent) {
     CatalogueWriter writer(directory_id, 0, {replaced.begin(), replaced.end()});
     TimeSlice slice(runtime);
-    for (const FoundLog& log : logs) {
+    for (size_t i = 0; i < logs.size() + absent.size(); ++i) {
         if (slice.is_over()) co_await slice.yield();
-        CatalogueEntry entry;
-        if (log.entry) entry = *log.entry;
-        if (!log.entry && log.epochs) {
-            entry.epochs_known = true;
-            entry.epochs = *log.epochs;
-        }
-        entry.log_end = log.end;
-        entry.complete = log.complete;
-        entry.snapshot_lost = log.snapshot_lost;
-        entry.name = log.name;
-        entry.topic_id = log.topic_id;
-        entry.recovery_point = log.recovery_point;
-        entry.log_start = log.log_start;
-        entry.tiered_start = log.tiered_start;
-        entry.high_watermark = log.high_watermark;
-        entry.cleaned = log.cleaned;
-        entry.instance = entry.group = 0;
-        writer.add(entry);
+        writer.add(recovered_entry(i < logs.size() ? logs[i] : absent[i - logs.size()]));
     }
     co_return writer.finish();
 }

@@ -18,11 +18,12 @@ Task<Result<KnownLogs>> read_catalogues(FileSystem& files,
                                         std::span<const DirectoryEntry> entries,
                                         TestFaults faults);
 /// The catalogues and journals of the previous run in one: it speaks for every log until a shard does, and
-/// for those that nobody opens. `replaced` has the ids of those journals.
+/// for those that nobody opens. `replaced` has the ids of those journals, and `absent` the logs without a folder.
 Task<Buffer> encode_recovered(Runtime& runtime,
                               Uuid directory_id,
                               std::set<uint64_t> replaced,
-                              std::span<const FoundLog> logs);
+                              std::span<const FoundLog> logs,
+                              std::span<const FoundLog> absent);
 /// Those of shards, and what a crash left of one that was being written.
 Task<Status> remove_catalogues(DirectorySync& syncs, StateLocation location);
 

@@ -33,6 +33,7 @@ public:
 
 private:
     void note_absent_logs();
+    [[nodiscard]] KnownLogs::Entry absent_at_clean_stop(const TopicPartition& name) const;
     [[nodiscard]] bool look_up(FoundLog& found) const;
     Task<Status> read_checkpoints(std::vector<FoundLog*> unknown);
     Task<Status> read_topic_id(FoundLog& found);
@@ -71,7 +72,11 @@ Task<Status> LogFinder::find_logs(std::span<const DirectoryEntry> entries) {
     }
     std::vector<FoundLog*> unknown;
     for (FoundLog& log : found_.logs) {
-        if (!look_up(log)) unknown.push_back(&log);
+        // Somebody has put such a folder here since, and it may be that of another topic.
+        const KnownLogs::Entry absent = absent_at_clean_stop(log.name);
+        if (absent) CO_TRY_STATUS(co_await read_topic_id(log));
+        const bool is_other = absent && !log.topic_id.is_zero() && log.topic_id != absent->topic_id;
+        if (is_other || !look_up(log)) unknown.push_back(&log);
     }
     if (!unknown.empty()) CO_TRY_STATUS(co_await read_checkpoints(std::move(unknown)));
     for (FoundLog& log : found_.logs) {
@@ -102,6 +107,12 @@ void LogFinder::note_absent_logs() {
         FoundLog log{.name = name, .log_dir = state_.path(), .clean = state_.was_clean()};
         if (look_up(log)) found_.absent.push_back(std::move(log));
     }
+}
+
+KnownLogs::Entry LogFinder::absent_at_clean_stop(const TopicPartition& name) const {
+    if (state_.is_guarded()) return nullptr;
+    const KnownLogs::Entry known = known_.of_quiet(name, recovery_.gone());
+    return known != nullptr && known->instance == 0 ? known : nullptr;
 }
 
 /// What catalogue and journal say about it; false: neither does.

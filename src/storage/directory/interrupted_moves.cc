@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "storage/directory/log_directory.h"
 #include "storage/move/move_count.h"
+#include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
@@ -15,9 +18,19 @@ namespace {
 struct Place {
     LogDirectory* directory = nullptr;
     Uuid topic_id;
+    std::optional<LeaderEpoch> last_epoch;
     uint64_t moves = 0;
     bool is_current = false;  ///< the count is of its directory's generation
 };
+
+/// Of its last record, if the catalogue knows that.
+std::optional<LeaderEpoch> last_epoch_of(const FoundLog& log) {
+    if (!log.entry || log.end != log.entry->end) return std::nullopt;
+    for (const EpochStart& one : std::views::reverse(log.entry->epochs)) {
+        if (one.start < log.entry->end) return one.epoch;
+    }
+    return std::nullopt;
+}
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
     return {ErrorCode::corrupt,
@@ -35,7 +48,7 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
     std::map<TopicPartition, std::vector<Place>> places;
     for (LogDirectory* const directory : directories) {
         for (const FoundLog& log : directory->logs()) {
-            places[log.name].push_back({directory, log.topic_id});
+            places[log.name].push_back({directory, log.topic_id, last_epoch_of(log)});
         }
     }
     for (auto& [name, all] : places) {
@@ -52,7 +65,8 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
             if (all[i].topic_id != all[0].topic_id) continue;
             if (all[i].moves > all[0].moves) std::swap(all[0], all[i]);
             // A count of another generation proves nothing, but may be right: damaged sums begin a generation too.
-            if (all[i].moves == all[0].moves || !all[0].is_current) {
+            const bool is_newer = all[0].last_epoch && all[i].last_epoch > all[0].last_epoch;
+            if (all[i].moves == all[0].moves || !all[0].is_current || is_newer) {
                 co_return std::unexpected(two_of(name, all[0], all[i]));
             }
             // What brought them there is needed no more: the journals would miss the folder that goes.
@@ -64,6 +78,18 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
         }
     }
     co_return Status();
+}
+
+std::optional<std::string> find_copy_without_log(const LogDirectory& directory,
+                                                 const std::vector<LogDirectory*>& all) {
+    if (directory.was_clean()) return std::nullopt;
+    for (const FoundCopy& copy : directory.copies()) {
+        const auto has_log = [&copy](const LogDirectory* one) {
+            return std::ranges::binary_search(one->logs(), copy.name, {}, &FoundLog::name);
+        };
+        if (std::ranges::none_of(all, has_log)) return copy.path;
+    }
+    return std::nullopt;
 }
 
 }  // namespace ottla::storage

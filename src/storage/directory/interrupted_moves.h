@@ -5,9 +5,12 @@
 // directories. Of two logs of one name and topic id the one that has moved more often
 // (storage/move/move_count.h) is the log; the other's records are all in it, and it is erased. Where that
 // cannot be told, because the marks do not count (Kafka has been here, and refuses such directories as well),
+// or because the other one has newer records (the disk of a moved log was given up, and has come back),
 // neither is touched and the start is refused by name. Errors: corrupt, io_error.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "ottla/file.h"
@@ -24,5 +27,11 @@ class LogDirectory;
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
                                        const LogDirectory** last_used = nullptr);
+
+/// The path of a future replica that a crash has left in `directory`, and whose log none of `all` has. A clean close
+/// would remove it. But the metadata may name its directory already, and then only this folder keeps a start from
+/// creating an empty log there while the log's own directory is offline.
+std::optional<std::string> find_copy_without_log(const LogDirectory& directory,
+                                                 const std::vector<LogDirectory*>& all);
 
 }  // namespace ottla::storage

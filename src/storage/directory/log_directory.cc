@@ -143,8 +143,8 @@ Task<Status> LogDirectory::finish_recovery() {
     // Also of what only Kafka's checkpoint files knew: after a crash no checksum would cover them.
     std::set<uint64_t> replaced = known_.journals();
     for (const auto& [shard, journal_id] : journals_.ids()) replaced.insert(journal_id);
-    auto encoding =
-        encode_recovered(ports_.runtime, served().directory_id, std::move(replaced), found_.logs);
+    auto encoding = encode_recovered(ports_.runtime, served().directory_id, std::move(replaced),
+                                     found_.logs, found_.absent);
     recovered_ = co_await std::move(encoding);
     // First what was learnt is where it stays, then what told it goes.
     if (state_.is_guarded()) {
@@ -168,6 +168,11 @@ Task<Status> LogDirectory::finish_recovery() {
     recovery_.reset();
     known_ = KnownLogs();
     co_return Status();
+}
+
+void LogDirectory::forget_absent_logs_except(const std::set<TopicPartition>& names) {
+    std::erase_if(found_.absent,
+                  [&names](const FoundLog& log) { return !names.contains(log.name); });
 }
 
 Task<Status> LogDirectory::remove_log(TopicPartition name) {
@@ -194,6 +199,15 @@ Task<Status> LogDirectory::drop_copies() {
     co_return Status();
 }
 
+/// The shards' catalogues have only the logs that were opened.
+Task<Status> LogDirectory::record_absent_logs() {
+    if (found_.absent.empty()) co_return Status();
+    auto encoding = encode_recovered(ports_.runtime, served().directory_id, {}, {}, found_.absent);
+    const Buffer catalogue = co_await std::move(encoding);
+    const std::string file = StateLocation::hidden(path()).path(kRecoveredCatalogue);
+    co_return co_await syncs_.write_file(file, catalogue);
+}
+
 Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
                                  BrokerEpoch broker_epoch,
                                  std::optional<MetadataEnd> metadata) {
@@ -202,6 +216,7 @@ Task<Status> LogDirectory::close(std::vector<LogCheckpoint> logs,
         co_return fail(ErrorCode::kafka_storage_error, path() + " has not finished its recovery");
     CO_TRY_STATUS(co_await write_checkpoints(std::move(logs)));
     CO_TRY_STATUS(co_await drop_copies());
+    CO_TRY_STATUS(co_await record_absent_logs());
     co_return co_await state_.close(broker_epoch, metadata);
 }
 

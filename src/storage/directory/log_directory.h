@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,6 +74,7 @@ public:
     [[nodiscard]] const std::vector<Damage>& damage() const { return state_.damage(); }
     /// What was set aside or given up since the last call, a line each.
     std::vector<std::string> take_warnings() { return state_.take_warnings(); }
+    void warn(std::string line) { state_.warn(std::move(line)); }
 
     Task<Status> format(MetaProperties meta) { return state_.format(std::move(meta)); }
     /// Instead of using it: a directory in which only the lock file is loses that again, and the lock.
@@ -96,8 +98,11 @@ public:
     /// What is there after replay(), in order of names; without `__cluster_metadata` and
     /// leftovers.
     [[nodiscard]] const std::vector<FoundLog>& logs() const { return found_.logs; }
-    /// Logs with records that a catalogue names and that have no folder: deleted or moved since, or lost.
+    /// Logs with records that a catalogue names and that have no folder: deleted or moved since, or lost. Only the
+    /// metadata can tell, so every later start finds them again, until they are forgotten.
     [[nodiscard]] const std::vector<FoundLog>& absent_logs() const { return found_.absent; }
+    /// Not while a call of finish_recovery() or close() is running.
+    void forget_absent_logs_except(const std::set<TopicPartition>& names);
     /// Copies that somebody, Kafka perhaps, was making of logs of other directories (log_move.h): to be
     /// begun anew, and then removed.
     [[nodiscard]] const std::vector<FoundCopy>& copies() const { return found_.copies; }
@@ -122,6 +127,7 @@ private:
     LogDirectory(Ports ports, std::string path, StorageSettings settings);
     Task<Status> replay_journals();
     Task<Status> drop_copies();
+    Task<Status> record_absent_logs();
 
     Ports ports_;
     const StorageSettings settings_;

@@ -256,13 +256,23 @@ private:
                 segments.try_emplace(base, ValidPrefix{0, base});
             const auto at = segments.find(base);
             const BatchView batch(one.bytes.span());
-            if (at == segments.end() || !at->second || at->second->bytes != one.position ||
-                at->second->end > batch.base_offset())
+            if (at == segments.end() || !at->second) continue;
+            const bool is_stored = one.position < at->second->bytes;
+            if (!is_stored &&
+                (at->second->bytes != one.position || at->second->end > batch.base_offset()))
                 continue;
             if (std::exchange(open_base, base) != base) {
                 if (file) CO_TRY_STATUS(co_await syncs_.sync_file(*file));
                 const std::string path = join_path(folder, offset_file_name(base, kLogSuffix));
                 CO_TRY(file, co_await ports_.files.open(path, {.write = true, .create = true}));
+            }
+            if (is_stored) {
+                const BlockRef block = make_block(kBatchHeaderBytes);
+                CO_TRY(const size_t got,
+                       co_await file->read(one.position, kBatchHeaderBytes, block));
+                // After a truncation during the copy, newer batches would hide that the file has diverged.
+                if (!one.bytes.text().starts_with(Buffer(block, 0, got).text())) at->second.reset();
+                continue;
             }
             CO_TRY_STATUS(co_await file->write(one.position, one.bytes));
             at->second = ValidPrefix{one.position + one.bytes.size(), batch.offset_end()};

@@ -1,11 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics that were deleted, or that a recovery has lost in part. integration/trash_test.py has more of the trash."""
 
+import contextlib
+
 import manual
 from quorum_test import QuorumCase
-from supervised import COMBINED, DEDICATED
+from supervised import COMBINED, DEDICATED, Node
+from tests.integration.messages import Connection
 
 SET_ASIDE = "Health says that logs were set aside"
+
+
+def describe(node: Node, topic: str) -> dict:
+    with contextlib.closing(Connection(node.port)) as connection:
+        request = {"topics": [{"name": topic}], "response_partition_limit": 1}
+        return connection.call("DescribeTopicPartitions", 0, request)["topics"][0]["partitions"][0]
 
 
 class Topics(QuorumCase):
@@ -36,6 +45,56 @@ class Topics(QuorumCase):
         self.ottla(*manual.commands(SET_ASIDE)[1])
         self.records = {"orders": self.records["orders"][:50], "orders-found": self.records["orders"]}
         self.expect_recovered()
+
+    def test_a_replica_is_no_eligible_leader_when_it_sets_its_log_aside(self) -> None:
+        self.found(DEDICATED, settings={"replica.fetch.max.bytes": 1})
+        survivor, (stale, *others) = self.nodes[0], self.brokers
+        self.ottla("config", "alter", "brokers", "--set", "follower.replication.throttled.rate=1")
+        self.create("orders", "--config=min.insync.replicas=2", "--config=follower.replication.throttled.replicas=*")
+        for _ in range(5):
+            self.write("orders")
+        survivor.stop()
+        stale.stop()
+        self.write("orders")
+        self.stop_all()
+        self.start_with_overrides(survivor)
+        stale.start()
+        self.wait(lambda: stale.is_ready() and describe(stale, "orders")["eligible_leader_replicas"])
+        for node in others:
+            node.start()
+        self.wait(lambda: all("setting aside" in node.log() for node in others))
+        self.wait(lambda: not describe(stale, "orders")["eligible_leader_replicas"])
+        self.assertEqual(describe(stale, "orders")["isr_nodes"], [stale.number])
+
+    def test_a_lost_undelete_keeps_the_logs_of_a_directory_that_is_offline_at_first(self) -> None:
+        second = self.new_node(0, "broker").home / "second"
+        self.found(DEDICATED)
+        broker = self.brokers[0]
+        broker.stop()
+        broker.settings["log.dirs"] = f"{broker.data},{second}"
+        self.start_all()
+        self.fill("orders")
+        self.ottla("topic", "delete", "orders")
+        survivor = self.leader()
+        survivor.stop()
+        self.ottla("topic", "undelete", "orders")
+        self.write("orders")
+        self.stop_all()
+        away = second.rename(second.with_name("away"))
+        second.touch()
+        for node in self.controllers:
+            node.settings["ottla.trash.retention.ms"] = 1
+        self.start_with_overrides(survivor)
+        broker.start()
+        self.wait(lambda: list(broker.data.glob("orders-*-stray")))
+        broker.stop()
+        second.unlink()
+        away.rename(second)
+        logs = list(second.glob("orders-?"))
+        broker.start()
+        self.wait(lambda: not any(log.exists() for log in logs))
+        self.assertEqual(len(list(second.glob("orders-*-stray"))), len(logs))
+        self.assertTrue(logs)
 
     def test_a_lost_deletion_is_undone(self) -> None:
         self.found(DEDICATED)

@@ -235,6 +235,29 @@ TEST_F(FailingDirectoryTest, ItsReplicasStayOfflineAndNewOnesGoElsewhere) {
     EXPECT_EQ(read(1), std::vector<std::string>{"kept"});
 }
 
+TEST_F(FailingDirectoryTest, AMoveWhoseSourceIsOfflineAtTheNextStartLosesNothing) {
+    std::vector<std::string> written;
+    for (int events = 1; events < 400 && !HasFailure(); events += events < 170 ? 2 : 13) {
+        SCOPED_TRACE(events);
+        const std::string source = wait_for_move(1);
+        written.push_back(std::to_string(events));
+        write(1, written.back());
+        EXPECT_EQ(alter(1, source == "/two" ? "/three" : "/two"), 0);
+        world_.run_events(static_cast<uint64_t>(events));
+        events % 4 < 2 ? kill() : stop();
+        server_machine_.disk().failing_directory = {.path = source};
+        for (int starts = 0; starts < 2; ++starts) {
+            ASSERT_NO_FATAL_FAILURE(begin());
+            if (try_write("t", 1, "meanwhile") == 0) written.emplace_back("meanwhile");
+            stop();
+        }
+        server_machine_.disk().failing_directory.reset();
+        ASSERT_NO_FATAL_FAILURE(begin());
+        EXPECT_FALSE(is_offline("/two") || is_offline("/three"));
+        EXPECT_EQ(read(1), written);
+    }
+}
+
 TEST_F(FailingDirectoryTest, NoStartWithoutTheMetadataLogAndNoNewClusterBesideAFailedDisk) {
     stop();
     server_machine_.disk().failing_directory = {.path = "/one"};

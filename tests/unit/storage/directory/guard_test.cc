@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/directory/close_directories.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/atomic_file.h"
 #include "tests/unit/storage/store_bench.h"
 
@@ -248,6 +249,50 @@ TEST(StaleState, TheCleanStopOfLaterFilesSaysNothingAboutARestoredCopy) {
     EXPECT_EQ(node.values(*node.find("t")), copied);
 }
 
+TEST(AbsentLog, IsRememberedThroughKillsAndCleanStopsUntilItIsForgotten) {
+    CopiedDirectory node;
+    node.start();
+    node.write(2);
+    node.clean_stop();
+    ASSERT_TRUE(node.bench.run(remove_log_directory(node.ports().files, kDirectory + "/t-0")));
+    node.start();
+    for (const bool is_clean : {false, false, true, true, false}) {
+        is_clean ? node.clean_stop() : node.kill();
+        node.start();
+        ASSERT_EQ(node.directory->absent_logs().size(), 1U);
+        EXPECT_EQ(node.directory->absent_logs().front().end, Offset{2});
+    }
+    node.directory->forget_absent_logs_except({});
+    node.clean_stop();
+    node.start();
+    EXPECT_TRUE(node.directory->absent_logs().empty());
+}
+
+TEST(AbsentLog, AFolderThatIsPutThereIsComparedWithItUnlessItIsOfAnotherTopic) {
+    for (const bool is_other : {false, true}) {
+        CopiedDirectory node;
+        node.start();
+        node.write(2);
+        node.clean_stop();
+        auto files = node.visible_files();
+        std::erase_if(files, [](const auto& one) { return !one.first.contains("/t-0/"); });
+        node.start();
+        node.write(3);
+        node.clean_stop();
+        ASSERT_TRUE(node.bench.run(remove_log_directory(node.ports().files, kDirectory + "/t-0")));
+        node.start();
+        node.clean_stop();
+        Uuid other;
+        other.bytes.fill(7);
+        if (is_other)
+            files[kDirectory + "/t-0/partition.metadata"] = partition_metadata_text(other);
+        node.restore(files);
+        node.start();
+        EXPECT_EQ(node.find("t")->topic_id() == other, is_other);
+        EXPECT_EQ(node.find("t")->log_end(), Offset{is_other ? 2 : 5});
+    }
+}
+
 TEST(TornCopy, ASegmentThatWasCopiedBeforeACheckpointIsRefused) {
     CopiedDirectory node;
     node.start();
@@ -298,6 +343,24 @@ TEST(TornCopy, ACatalogueThatIsOlderThanItsJournalIsRefused) {
     node.expect_start_error("older than its journal");
     node.accept_loss_and_start();
     EXPECT_EQ(node.values(*node.find("t")), node.written);
+}
+
+TEST(TornCopy, AnAcceptedLossDoesNotContinueATailThatWasTruncatedDuringTheCopy) {
+    CopiedDirectory node;
+    node.start();
+    node.write(3);
+    node.run_for(std::chrono::seconds(1));
+    const std::string early = node.bench.disk().contents(CopiedDirectory::segment()).value_or("");
+    const auto copied = node.written;
+    ASSERT_TRUE(node.bench.run(node.find("t")->truncate_to(Offset{1})));
+    node.write(3);
+    node.kill();
+    node.bench.disk().put(CopiedDirectory::segment(), early);
+    auto directory = node.bench.run(LogDirectory::open(node.ports(), kDirectory, node.settings));
+    ASSERT_TRUE(directory && node.bench.run((*directory)->salvage()));
+    directory->reset();
+    node.start();
+    EXPECT_EQ(node.values(*node.find("t")), copied);
 }
 
 TEST(TornCopy, AnAcceptedLossKeepsTheJournaledBatchesBeforeAGapWhereverThePowerFails) {

@@ -314,7 +314,10 @@ TEST(LogMove, AClosedDirectoryHasNoCopyThatAReplayLeftIncomplete) {
     ASSERT_TRUE(bench.move(log));
     bench.run_for(1s);
     bench.kill();
-    const Status closed = bench.bench.run(close_directories(bench.ports(), {kTo}, bench.settings));
+    EXPECT_FALSE(bench.bench.run(close_directories(bench.ports(), {kTo}, bench.settings)));
+    EXPECT_GT(bench.count_files("-future"), 0U) << "its log may be in another directory";
+    const Status closed = bench.bench.run(
+        close_directories(bench.ports(), {kTo}, bench.settings, {.accepts_loss = true}));
     ASSERT_TRUE(closed) << closed.error().detail;
     EXPECT_EQ(bench.count_files("-future"), 0U);
 }
