@@ -306,8 +306,10 @@ Task<> ReplicatedMachine::run() {
 
 Task<Status> ReplicatedMachine::load() {
     Offset next = log_.log_start();
+    Offset end = next;
     for (Backoff backoff(runtime_, kBackgroundBackoff); phase_ == Phase::loading;) {
-        const Offset end = log_.log_end();
+        // A replica that is removed has the end 0, and its coordinator resigns only a moment later.
+        end = std::max(end, log_.log_end());
         if (next >= end) co_return Status();
         auto reading = load_piece(next);
         Result<Offset> read = co_await std::move(reading);

@@ -15,11 +15,12 @@ public:
     explicit MemoryLog(Runtime& runtime) : runtime_(runtime), waiters_(runtime), room_(runtime) {}
 
     [[nodiscard]] Offset log_start() const override { return Offset{0}; }
-    [[nodiscard]] Offset log_end() const override { return end_; }
+    [[nodiscard]] Offset log_end() const override { return is_removed ? Offset{0} : end_; }
     [[nodiscard]] Offset committed_end(LeaderEpoch) const override { return committed_; }
     [[nodiscard]] size_t max_batch_bytes() const override { return max_bytes; }
 
     Task<Result<Buffer>> read(Offset from, size_t) override {
+        if (is_removed) co_return fail(ErrorCode::not_leader_or_follower);
         if (read_error) co_return std::unexpected(*std::exchange(read_error, std::nullopt));
         for (const Buffer& batch : batches) {
             const Offset end = BatchView(batch.span()).offset_end();
@@ -70,6 +71,7 @@ public:
     size_t max_bytes = 1024UZ * 1024;
     bool commits_at_once = true;
     bool is_full = false;
+    bool is_removed = false;
     std::optional<Error> append_error;
     std::optional<Error> read_error;
 

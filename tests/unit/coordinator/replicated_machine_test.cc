@@ -285,6 +285,17 @@ TEST_F(ReplicatedMachineTest, ALogThatCannotBeReadIsTriedAgainOneThatIsWrongIsNo
     EXPECT_EQ(answer, "NOT_COORDINATOR");
 }
 
+TEST_F(ReplicatedMachineTest, ALogThatIsRemovedDuringItsLoadIsNotServed) {
+    write_before("a", "1");
+    log.read_error = Error{ErrorCode::kafka_storage_error, "a slow disk"};
+    start();
+    log.is_removed = true;
+    runtime.advance(2s);
+    std::string answer;
+    get(answer, "a");
+    EXPECT_EQ(answer, "COORDINATOR_LOAD_IN_PROGRESS");
+}
+
 TEST_F(ReplicatedMachineTest, WhoLeavesIsForgottenAndNobodyElse) {
     start();
     log.commits_at_once = false;
