@@ -10,7 +10,7 @@ import unittest
 from tests.integration.messages import Connection
 from tests.integration.restore_test import COMPACTED
 from tests.integration.tiered import (
-    FAST, consume, create, doctor, lose_disks, points, produce, restore, three_nodes, wait_for_backup,
+    CONTINUOUS, FAST, consume, create, doctor, lose_disks, points, produce, restore, three_nodes, wait_for_backup,
 )
 from tests.support.harness import Broker, LocalCluster, ask, cli, free_port, start_together, states, wait_until
 
@@ -163,6 +163,29 @@ class Quorum(Case):
         last.start()
         cli(cluster, "topic", "elect-leaders", "single", "--unclean", check=False)
         wait_until(lambda: any("single-0 no longer has" in (point["held"] or "") for point in points(last)))
+
+    def test_an_unclean_election_that_undoes_another_one_holds_a_point_too(self):
+        cluster = self.enterContext(three_nodes(self.setting, base=CONTINUOUS))
+        first, second, last = cluster.nodes
+        topic = {"name": "t", "num_partitions": -1, "replication_factor": -1}
+        topic["assignments"] = [{"partition_index": 0, "broker_ids": [1, 2]}]
+        topic["configs"] = [{"name": "min.insync.replicas", "value": "1"}]
+        with contextlib.closing(Connection(last.port)) as connection:
+            connection.succeed("CreateTopics", 7, {"topics": [topic], "timeout_ms": 30_000})
+
+        def write(count):
+            produce(cluster, "t", LINES * count)
+            wait_for_backup(cluster, "t")
+
+        write(1)
+        second.stop()
+        write(3)
+        for holds, (leader, successor) in enumerate(((first, second), (second, first)), 1):
+            leader.stop()
+            successor.start()
+            wait_until(lambda: cli(last, "topic", "elect-leaders", "t", "--unclean", check=False).returncode == 0)
+            write(1)
+            wait_until(lambda holds=holds: sum(bool(point["held"]) for point in points(last)) == holds)
 
 
 class Store(Case):

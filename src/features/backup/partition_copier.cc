@@ -115,9 +115,12 @@ bool PartitionCopier::has_lost_records(replication::Partition& partition,
     // The backup that a generation begins with has the right end, but not always the last epoch.
     if (last.generation != round.point.name.generation)
         return is_ahead && (last.leader_epoch < epoch_ || (last.tail && end > log.log_end()));
-    return is_ahead ||
-           (end > std::max(log.log_start(), last.log_start) &&
-            log.epoch_at(end - 1) > (last.tail ? last.tail->last_epoch : last.last_epoch));
+    if (is_ahead || end <= std::max(log.log_start(), last.log_start)) return is_ahead;
+    const LeaderEpoch epoch = log.epoch_at(end - 1);
+    if (!last.tail) return epoch > last.last_epoch;
+    // An older epoch is that of a replica from before an unclean election.
+    return epoch > last.tail->last_epoch ||
+           (epoch != kNoLeaderEpoch && epoch < last.tail->last_epoch && !log.config().compacts);
 }
 
 Result<replication::Partition*> PartitionCopier::leader() const {
