@@ -26,7 +26,7 @@ struct DeletionEvidence {
     std::set<Uuid> known_topics;
     /// False if a recovery may have undone an assignment to this broker.
     bool trusts_assignments = true;
-    /// False at the first start after a loss of metadata, which may have undeleted a topic.
+    /// False after a loss of metadata, which may have undeleted a topic, until such logs are set aside.
     bool trusts_trash = true;
 
     [[nodiscard]] LogFate fate(const MetadataImage& image,

@@ -393,7 +393,8 @@ class Directories(unittest.TestCase):
                 target = {"path": second, "topics": [{"name": "t", "partitions": [0]}]}
                 connection.succeed("AlterReplicaLogDirs", 1, {"dirs": [target]})
             broker.wait_for_log("has moved to")
-            broker.stop()
+            cli(broker, "produce", "t", stdin=b"old\n")
+            broker.kill()
             os.rename(second, second + ".dead")
             lost = re.search(r"ottla.lost.directories=\S{22}", self.refused(broker))[0]
             broker.overrides = [lost]
@@ -402,7 +403,7 @@ class Directories(unittest.TestCase):
             broker.overrides = [f"log.dirs={first},{second}.dead"]
             broker.restart("stop")
             self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
-            broker.wait_for_log("exists in both")
+            broker.wait_for_log(f"If {second}.dead was given up")
 
     def test_a_deleted_meta_properties_is_named(self):
         with Broker() as broker:

@@ -260,7 +260,8 @@ Examples:
 )"},
     {"storage", R"(
   DIR...              all log.dirs of a stopped node; afterwards Apache Kafka can open them
-  --accept-loss       if the journals cannot be replayed, keep what the segments have
+  --accept-loss       if the journals cannot be replayed, keep what the segments have;
+                      also remove the unfinished copy of a log that no DIR has
   orphans             delete the remote objects that the running cluster does not know
   FILE                a broker's configuration, for the store and its credentials
   --older-than TIME   keep newer objects: a time, a span such as 7d, or now; default: 1h

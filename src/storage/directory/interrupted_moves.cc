@@ -4,12 +4,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
-#include <ranges>
+#include <set>
+#include <tuple>
 
 #include "storage/directory/log_directory.h"
+#include "storage/directory/torn_copy.h"
 #include "storage/move/move_count.h"
-#include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
@@ -18,18 +20,29 @@ namespace {
 struct Place {
     LogDirectory* directory = nullptr;
     Uuid topic_id;
-    std::optional<LeaderEpoch> last_epoch;
     uint64_t moves = 0;
     bool is_current = false;  ///< the count is of its directory's generation
+    ValidPrefix last_segment{};
 };
 
-/// Of its last record, if the catalogue knows that.
-std::optional<LeaderEpoch> last_epoch_of(const FoundLog& log) {
-    if (!log.entry || log.end != log.entry->end) return std::nullopt;
-    for (const EpochStart& one : std::views::reverse(log.entry->epochs)) {
-        if (one.start < log.entry->end) return one.epoch;
+/// Of the last segment that has a batch. No catalogue need know the batches that were written just before a crash.
+Task<Result<ValidPrefix>> read_last_segment(FileSystem& files, std::string folder) {
+    CO_TRY(const auto entries, co_await files.list(folder));
+    std::set<Offset, std::greater<>> bases;
+    for (const DirectoryEntry& entry : entries) {
+        if (const auto base = parse_offset_file(entry.name, kLogSuffix)) bases.insert(*base);
     }
-    return std::nullopt;
+    for (const Offset base : bases) {
+        const std::string path = join_path(folder, offset_file_name(base, kLogSuffix));
+        CO_TRY(const ValidPrefix valid, co_await find_valid_prefix(files, path, base));
+        if (valid.bytes > 0) co_return valid;
+    }
+    co_return ValidPrefix{.end = bases.empty() ? Offset{0} : *bases.begin()};
+}
+
+/// The source of a move has none.
+bool has_newer_records(const ValidPrefix& source, const ValidPrefix& moved) {
+    return source.end > moved.end || (moved.bytes > 0 && source.last_epoch > moved.last_epoch);
 }
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
@@ -40,42 +53,62 @@ Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
                         log_directory_name(name), one.directory->path(), other.directory->path())};
 }
 
+Error outdated(const TopicPartition& name, const Place& moved, const Place& newer) {
+    return {
+        ErrorCode::corrupt,
+        fmt::format("{0} exists in both {1} and {2}, which has newer records. If {1} was given "
+                    "up, empty it before you use it again",
+                    log_directory_name(name), moved.directory->path(), newer.directory->path())};
+}
+
 }  // namespace
 
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
                                        const LogDirectory** last_used) {
+    const auto use = [last_used](const LogDirectory* directory) {
+        if (last_used != nullptr) *last_used = directory;
+    };
     std::map<TopicPartition, std::vector<Place>> places;
     for (LogDirectory* const directory : directories) {
         for (const FoundLog& log : directory->logs()) {
-            places[log.name].push_back({directory, log.topic_id, last_epoch_of(log)});
+            places[log.name].push_back({directory, log.topic_id});
         }
     }
+    // Nothing is erased before all are judged, because one log can show that its whole directory is outdated.
+    std::vector<std::tuple<TopicPartition, LogDirectory*, LogDirectory*>> finished;
     for (auto& [name, all] : places) {
         if (all.size() < 2) continue;
         for (Place& place : all) {
             const std::string folder = join_path(place.directory->path(), log_directory_name(name));
-            if (last_used != nullptr) *last_used = place.directory;
+            use(place.directory);
             CO_TRY(const MoveCount count, co_await count_moves(files, folder));
             place.moves = count.moves;
             place.is_current = count.generation_id == place.directory->served().generation_id;
+            CO_TRY(place.last_segment, co_await read_last_segment(files, folder));
         }
         for (size_t i = 1; i < all.size(); ++i) {
             // Of another topic of that name: whoever knows the topics knows which one goes.
             if (all[i].topic_id != all[0].topic_id) continue;
             if (all[i].moves > all[0].moves) std::swap(all[0], all[i]);
             // A count of another generation proves nothing, but may be right: damaged sums begin a generation too.
-            const bool is_newer = all[0].last_epoch && all[i].last_epoch > all[0].last_epoch;
-            if (all[i].moves == all[0].moves || !all[0].is_current || is_newer) {
+            if (all[i].moves == all[0].moves || !all[0].is_current) {
                 co_return std::unexpected(two_of(name, all[0], all[i]));
             }
-            // What brought them there is needed no more: the journals would miss the folder that goes.
-            for (const Place& place : {all[0], all[i]}) {
-                if (last_used != nullptr) *last_used = place.directory;
-                CO_TRY_STATUS(co_await place.directory->finish_recovery());
+            if (has_newer_records(all[i].last_segment, all[0].last_segment)) {
+                use(all[0].directory);
+                co_return std::unexpected(outdated(name, all[0], all[i]));
             }
-            CO_TRY_STATUS(co_await all[i].directory->remove_log(name));
+            finished.emplace_back(name, all[0].directory, all[i].directory);
         }
+    }
+    for (const auto& [name, target, source] : finished) {
+        // What brought them there is needed no more: the journals would miss the folder that goes.
+        for (LogDirectory* const directory : {target, source}) {
+            use(directory);
+            CO_TRY_STATUS(co_await directory->finish_recovery());
+        }
+        CO_TRY_STATUS(co_await source->remove_log(name));
     }
     co_return Status();
 }

@@ -6,7 +6,7 @@
 // (storage/move/move_count.h) is the log; the other's records are all in it, and it is erased. Where that
 // cannot be told, because the marks do not count (Kafka has been here, and refuses such directories as well),
 // or because the other one has newer records (the disk of a moved log was given up, and has come back),
-// neither is touched and the start is refused by name. Errors: corrupt, io_error.
+// neither is touched, and the error names both. Errors: corrupt, io_error.
 #pragma once
 
 #include <optional>

@@ -136,6 +136,7 @@ Task<Result<ValidPrefix>> find_valid_prefix(FileSystem& files, std::string path,
         BatchStep step = cursor.next();
         for (; step == BatchStep::batch; step = cursor.next()) {
             valid.end = cursor.batch().offset_end();
+            valid.last_epoch = cursor.batch().leader_epoch();
             taken += cursor.batch().size();
         }
         valid.bytes += taken;

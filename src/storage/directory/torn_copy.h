@@ -24,6 +24,7 @@ struct ValidPrefix {
     uint64_t bytes = 0;
     Offset end{0};
     Rest rest = Rest::none;
+    LeaderEpoch last_epoch = kNoLeaderEpoch;
 };
 Task<Result<ValidPrefix>> find_valid_prefix(FileSystem& files, std::string path, Offset base);
 
