@@ -107,6 +107,14 @@ def verb_of(command):
     return words[1] if words[0] == "ottla" and len(words) > 1 else words[0]
 
 
+def is_only_behind_open_transactions(errors):
+    """Health reports the backup of the workload's two open transactions once they are about 20 s old."""
+    *problems, last = [line for line in errors.splitlines() if not line.startswith("ottla: warning: ")] or [""]
+    behind = r"ottla: node \d: the backup of \d topic\(s\) is behind, [^:]*: ((open|hanging) \([^)]*\)(, )?)+\. Look .*"
+    is_unhealthy = last == "ottla: the cluster is not healthy" and bool(problems)
+    return is_unhealthy and all(re.fullmatch(behind, one) for one in problems)
+
+
 class Shell:
     """Commands run in `directory`, where stopped/, killed/ and recovered/ are the release's one-node archives."""
 
@@ -195,6 +203,8 @@ class Shell:
 
         def attempt():
             actual, current, errors = self.run(command)
+            if (code, actual) == (0, 1) and is_only_behind_open_transactions(errors):
+                actual = 0
             message = f"exit code {actual}, not {code}: {errors}"
             assert actual == code or (code, actual) == (0, 1), message
             expect(actual == code, message)
