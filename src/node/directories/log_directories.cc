@@ -405,15 +405,19 @@ BrokerEpoch LogDirectories::previous_broker_epoch() const {
     return first;
 }
 
-Task<Status> LogDirectories::replay_and_serve() {
+Task<Status> LogDirectories::replay_and_serve(std::vector<Uuid> registered) {
+    std::set<const storage::LogDirectory*> returned;
     for (storage::LogDirectory* const directory : pointers()) {
+        if (!registered.empty() &&
+            std::ranges::count(registered, directory->served().directory_id) == 0)
+            returned.insert(directory);
         const Status replayed = co_await directory->replay();
         if (!replayed) CO_TRY_STATUS(take_offline(*directory, replayed.error()));
     }
     while (true) {
         const storage::LogDirectory* last_used = directories_.front().get();
-        const Status resolved =
-            co_await storage::resolve_interrupted_moves(ports_.files, pointers(), &last_used);
+        const Status resolved = co_await storage::resolve_interrupted_moves(
+            ports_.files, pointers(), &last_used, returned);
         if (resolved) break;
         CO_TRY_STATUS(take_offline(*last_used, resolved.error()));
     }

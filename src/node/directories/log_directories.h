@@ -73,8 +73,8 @@ public:
     /// -1 unless every directory was closed cleanly by the same incarnation.
     [[nodiscard]] BrokerEpoch previous_broker_epoch() const;
 
-    /// Every log can be read, and from here on the directories are not clean.
-    Task<Status> replay_and_serve();
+    /// Every log can be read, and from here on the directories are not clean. `registered`: as for format_added.
+    Task<Status> replay_and_serve(std::vector<Uuid> registered);
     /// Of one of served(): the journals of the previous run are gone.
     Task<Status> finish_recovery(size_t index);
     [[nodiscard]] const storage::RestartFigures& restart(size_t index) const {

@@ -150,7 +150,7 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
     }
     for (const std::string& line : *formatted) lifecycle_.log().write(LogLevel::info, line);
     warn_of_unlisted(lifecycle_.log(), expected, directories_->served());
-    CO_TRY_STATUS(co_await directories_->replay_and_serve());
+    CO_TRY_STATUS(co_await directories_->replay_and_serve(expected));
     log_warnings();
     for (const std::string& line : directories_->damage()) {
         lifecycle_.log().write(LogLevel::warning, "corruption detected: " + line);

@@ -22,7 +22,7 @@ struct Place {
     Uuid topic_id;
     uint64_t moves = 0;
     bool is_current = false;  ///< the count is of its directory's generation
-    ValidPrefix last_segment{};
+    std::string folder{};
 };
 
 /// Of the last segment that has a batch. No catalogue need know the batches that were written just before a crash.
@@ -38,11 +38,6 @@ Task<Result<ValidPrefix>> read_last_segment(FileSystem& files, std::string folde
         if (valid.bytes > 0) co_return valid;
     }
     co_return ValidPrefix{.end = bases.empty() ? Offset{0} : *bases.begin()};
-}
-
-/// The source of a move has none.
-bool has_newer_records(const ValidPrefix& source, const ValidPrefix& moved) {
-    return source.end > moved.end || (moved.bytes > 0 && source.last_epoch > moved.last_epoch);
 }
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
@@ -65,7 +60,8 @@ Error outdated(const TopicPartition& name, const Place& moved, const Place& newe
 
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
-                                       const LogDirectory** last_used) {
+                                       const LogDirectory** last_used,
+                                       std::set<const LogDirectory*> returned) {
     const auto use = [last_used](const LogDirectory* directory) {
         if (last_used != nullptr) *last_used = directory;
     };
@@ -80,12 +76,11 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
     for (auto& [name, all] : places) {
         if (all.size() < 2) continue;
         for (Place& place : all) {
-            const std::string folder = join_path(place.directory->path(), log_directory_name(name));
+            place.folder = join_path(place.directory->path(), log_directory_name(name));
             use(place.directory);
-            CO_TRY(const MoveCount count, co_await count_moves(files, folder));
+            CO_TRY(const MoveCount count, co_await count_moves(files, place.folder));
             place.moves = count.moves;
             place.is_current = count.generation_id == place.directory->served().generation_id;
-            CO_TRY(place.last_segment, co_await read_last_segment(files, folder));
         }
         for (size_t i = 1; i < all.size(); ++i) {
             // Of another topic of that name: whoever knows the topics knows which one goes.
@@ -95,9 +90,15 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
             if (all[i].moves == all[0].moves || !all[0].is_current) {
                 co_return std::unexpected(two_of(name, all[0], all[i]));
             }
-            if (has_newer_records(all[i].last_segment, all[0].last_segment)) {
+            // Otherwise the source has more only if the log was truncated after its move.
+            if (returned.contains(all[0].directory)) {
+                use(all[i].directory);
+                CO_TRY(const ValidPrefix other, co_await read_last_segment(files, all[i].folder));
                 use(all[0].directory);
-                co_return std::unexpected(outdated(name, all[0], all[i]));
+                CO_TRY(const ValidPrefix moved, co_await read_last_segment(files, all[0].folder));
+                if (other.end > moved.end ||
+                    (moved.bytes > 0 && other.last_epoch > moved.last_epoch))
+                    co_return std::unexpected(outdated(name, all[0], all[i]));
             }
             finished.emplace_back(name, all[0].directory, all[i].directory);
         }
