@@ -406,11 +406,11 @@ BrokerEpoch LogDirectories::previous_broker_epoch() const {
 }
 
 Task<Status> LogDirectories::replay_and_serve(std::vector<Uuid> registered) {
-    std::set<const storage::LogDirectory*> returned;
+    std::set<std::string> returned;
     for (storage::LogDirectory* const directory : pointers()) {
         if (!registered.empty() &&
             std::ranges::count(registered, directory->served().directory_id) == 0)
-            returned.insert(directory);
+            returned.insert(directory->path());
         const Status replayed = co_await directory->replay();
         if (!replayed) CO_TRY_STATUS(take_offline(*directory, replayed.error()));
     }

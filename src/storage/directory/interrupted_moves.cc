@@ -61,7 +61,7 @@ Error outdated(const TopicPartition& name, const Place& moved, const Place& newe
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
                                        const LogDirectory** last_used,
-                                       std::set<const LogDirectory*> returned) {
+                                       std::set<std::string> returned) {
     const auto use = [last_used](const LogDirectory* directory) {
         if (last_used != nullptr) *last_used = directory;
     };
@@ -91,7 +91,7 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
                 co_return std::unexpected(two_of(name, all[0], all[i]));
             }
             // Otherwise the source has more only if the log was truncated after its move.
-            if (returned.contains(all[0].directory)) {
+            if (returned.contains(all[0].directory->path())) {
                 use(all[i].directory);
                 CO_TRY(const ValidPrefix other, co_await read_last_segment(files, all[i].folder));
                 use(all[0].directory);

@@ -24,11 +24,11 @@ class LogDirectory;
 
 /// After replay() of every directory, before any is served: each log is in one of them. Directories that have
 /// one that goes finish their recovery first.
-/// After an error of a disk, `*last_used` is its directory. `returned`: the node has last run without these.
+/// After an error of a disk, `*last_used` is its directory. `returned`: the paths that the node has last run without.
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
                                        const LogDirectory** last_used = nullptr,
-                                       std::set<const LogDirectory*> returned = {});
+                                       std::set<std::string> returned = {});
 
 /// The path of a future replica that a crash has left in `directory`, and whose log none of `all` has. A clean close
 /// would remove it. But the metadata may name its directory already, and then only this folder keeps a start from
