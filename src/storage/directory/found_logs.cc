@@ -72,7 +72,7 @@ Task<Status> LogFinder::find_logs(std::span<const DirectoryEntry> entries) {
     }
     std::vector<FoundLog*> unknown;
     for (FoundLog& log : found_.logs) {
-        // Somebody has put such a folder here since, and it may be that of another topic.
+        // Such a folder was added after that stop, and may belong to another topic.
         const KnownLogs::Entry absent = absent_at_clean_stop(log.name);
         if (absent) CO_TRY_STATUS(co_await read_topic_id(log));
         const bool is_other = absent && !log.topic_id.is_zero() && log.topic_id != absent->topic_id;
