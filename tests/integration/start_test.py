@@ -404,6 +404,11 @@ class Directories(unittest.TestCase):
             broker.restart("stop")
             self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
             broker.wait_for_log(f"If {second}.dead was given up")
+            broker.stop()
+            closed = run(OTTLA, "storage", "close", first, second + ".dead", check=False)
+            self.assertIn(f"If {second}.dead was given up".encode(), closed.stderr)
+            broker.start()
+            self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
 
     def test_a_deleted_meta_properties_is_named(self):
         with Broker() as broker:

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "storage/directory/interrupted_moves.h"
 #include "storage/directory/log_directory.h"
@@ -31,7 +32,7 @@ Task<Result<Opened>> open_to_close(Ports ports,
                                    const CloseOptions& options) {
     const auto entries = co_await ports.files.list(path);
     const bool absent = !entries && entries.error().code == ErrorCode::not_found;
-    if (absent) co_return fail(ErrorCode::not_found, "the directory does not exist");
+    if (absent) co_return fail(ErrorCode::not_found, "no such directory");
     if (!entries) co_return std::unexpected(entries.error());
     if (std::ranges::none_of(*entries, tells_of_logs)) {
         co_return fail(ErrorCode::not_found, "not a log directory");
@@ -118,7 +119,11 @@ Task<Status> close_directories(Ports ports,
                                    "--accept-loss to remove it",
                                    *copy));
     }
-    CO_TRY_STATUS(co_await resolve_interrupted_moves(ports.files, std::move(directories)));
+    // Only the metadata knows which directories were given up, so each of them may have been.
+    std::set<std::string> returned;
+    for (const LogDirectory* const directory : directories) returned.insert(directory->path());
+    CO_TRY_STATUS(co_await resolve_interrupted_moves(ports.files, std::move(directories), nullptr,
+                                                     std::move(returned)));
     for (Opened& one : all) {
         const Status closed = co_await serve_and_close(ports, one, settings);
         report_warnings(*one.directory, options);
