@@ -5,6 +5,9 @@ from tests.integration.tiered import consume, create, produce
 from tests.support.harness import cli
 from tests.support.kafka import suite
 
+# Kafka logs an error when it rebuilds the index of a last segment in the trash, and when its machine is busy.
+HARMLESS = ("-delete/", "Exceptionally slow controller event")
+
 
 def run(checks):
     with checks.check("Apache Kafka serves an undeleted topic beside a trash"), suite.target() as broker:
@@ -19,8 +22,7 @@ def run(checks):
             produce(kafka, "gone", ["from Kafka"])
             suite.equal(["back", "from Kafka"], consume(kafka, "gone"), "records under Apache Kafka")
             kafka.stop()
-        # It rebuilds the index of each last segment in the trash, and calls that an error.
-        errors = [line for line in kafka.lines if "ERROR" in line and "-delete/" not in line]
+        errors = [line for line in kafka.lines if "ERROR" in line and not any(text in line for text in HARMLESS)]
         suite.equal([], errors, "errors of Apache Kafka")
         broker.start()
         suite.equal(["back", "from Kafka"], consume(broker, "gone"), "records after Apache Kafka")
