@@ -2,9 +2,11 @@
 """Three nodes with two log directories each, under limits on memory, descriptors and threads. What expires after days
 by default expires after seconds here."""
 
+import concurrent.futures
 import contextlib
 import pathlib
 import re
+import shutil
 import tempfile
 import urllib.request
 
@@ -90,10 +92,14 @@ class LimitedCluster(LocalCluster):
 
     def __exit__(self, *_):
         with self.groups:
-            # Removing one node's directories takes minutes, in which the others would keep the disk busy.
             for node in self.nodes:
                 if node.process is not None:
                     node.kill()
+            # A file system may wait for its disk to discard each folder, which takes minutes for one log directory.
+            disks = [disk for node in self.nodes for disk in node.log_dirs]
+            with concurrent.futures.ThreadPoolExecutor(len(disks)) as pool:
+                for disk in disks:
+                    pool.submit(shutil.rmtree, disk, ignore_errors=True)
             super().__exit__(None)
 
     def running(self):
