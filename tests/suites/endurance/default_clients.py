@@ -3,6 +3,8 @@
 A client's `step` is called in a loop on a thread of its own."""
 
 import collections
+import contextlib
+import threading
 
 from tests.suites.cluster.librdkafka import kafka
 
@@ -52,6 +54,7 @@ class LeaderAckWriter:
     def __init__(self, cluster, topic):
         self.producer = kafka.Producer(settings(cluster) | {"acks": 1, "linger.ms": 0})
         self.topic, self.acknowledged, self.errors, self.count = topic, set(), [], 0
+        self.lock = threading.Lock()
 
     def on_delivery(self, error, message):
         if error:
@@ -60,10 +63,17 @@ class LeaderAckWriter:
             self.acknowledged.add(message.value())
 
     def step(self):
-        self.count += 1
-        self.producer.produce(self.topic, b"%d" % self.count, b"%d" % self.count, on_delivery=self.on_delivery)
-        self.producer.poll(0)
+        with self.lock:
+            self.count += 1
+            self.producer.produce(self.topic, b"%d" % self.count, b"%d" % self.count, on_delivery=self.on_delivery)
+            self.producer.poll(0)
         assert not self.errors, self.errors[:3]
+
+    @contextlib.contextmanager
+    def stopped(self):
+        with self.lock:
+            self.flush()
+            yield
 
     def flush(self):
         assert self.producer.flush(TIMEOUT_SECONDS) == 0, "records with acks=1 are not acknowledged"

@@ -3,6 +3,7 @@
 checks all records, undeletes the trash, and restores the cluster from its store."""
 
 import concurrent.futures
+import contextlib
 import json
 import random
 import shutil
@@ -70,7 +71,9 @@ class ProceduresRun:
         for name, *arguments in plan(self.own_chance()):
             began = time.monotonic()
             self.say(" ".join([name, *map(str, arguments)]))
-            getattr(self.procedures, name)(*arguments)
+            # Only this procedure stops the whole cluster, and so it begins by stopping the producers with acks=1.
+            with self.leader_ack_writer.stopped() if name == "move_store" else contextlib.nullcontext():
+                getattr(self.procedures, name)(*arguments)
             self.cluster.wait_until_healthy()
             assert self.cluster.voters() == [node.number for node in self.cluster.nodes], self.cluster.voters()
             self.contents.add()
