@@ -1,32 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/directory/direct_check.h"
 
+#include <algorithm>
+#include <span>
+
 #include "base/crc32c.h"
 #include "storage/load/folder_listing.h"
 
 namespace ottla::storage {
+namespace {
 
-Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
-                                       std::string path,
-                                       JournalEntry entry,
-                                       TestFaults faults) {
+/// `bytes` begin at `position` of their file, so the first and the last sector may be there only in part.
+bool has_sector_of_zeros(std::span<const std::byte> bytes, uint64_t position) {
+    constexpr size_t kSectorBytes = 512;
+    for (size_t size = kSectorBytes - position % kSectorBytes; !bytes.empty();
+         size = kSectorBytes) {
+        const auto sector = bytes.first(std::min(size, bytes.size()));
+        if (std::ranges::all_of(sector, [](std::byte one) { return one == std::byte{0}; }))
+            return true;
+        bytes = bytes.subspan(sector.size());
+    }
+    return false;
+}
+
+}  // namespace
+
+Task<Result<DirectWriteState>> verify_direct_write(DirectorySync& syncs,
+                                                   std::string path,
+                                                   JournalEntry entry,
+                                                   TestFaults faults) {
+    using enum DirectWriteState;
     auto file = co_await syncs.files().open(path, {.write = true});
     // The name was durable before the write, so this is no torn write. Replay reports that the file is gone.
-    if (!file && file.error().code == ErrorCode::not_found) co_return true;
+    if (!file && file.error().code == ErrorCode::not_found) co_return whole;
     if (!file) co_return std::unexpected(file.error());
     const uint64_t size = (*file)->opened_size();
-    if (size < entry.written_to)
-        co_return co_await stands_for_missing_records(syncs.files(), path, size, entry.offset);
+    if (size < entry.written_to) {
+        CO_TRY(const bool is_placeholder,
+               co_await stands_for_missing_records(syncs.files(), path, size, entry.offset));
+        co_return is_placeholder ? whole : torn;
+    }
     const size_t length = entry.written_to - entry.position;
     const BlockRef block = make_block(length);
     CO_TRY(const size_t got, co_await (*file)->read(entry.position, length, block));
     const Buffer bytes{block, 0, got};
-    if (got != length || crc32c(crc32c(0, bytes.span()), entry.batch) != entry.crc) co_return false;
-    if (faults.planted("trust-direct-write-in-cache")) co_return true;
+    if (got != length) co_return torn;
+    if (crc32c(crc32c(0, bytes.span()), entry.batch) != entry.crc)
+        co_return has_sector_of_zeros(bytes.span(), entry.position) ? torn : corrupt;
+    if (faults.planted("trust-direct-write-in-cache")) co_return whole;
     // Written again, because a failed sync may have left them in the page cache only.
     CO_TRY([[maybe_unused]] size_t written, co_await (*file)->write(entry.position, bytes));
     CO_TRY_STATUS(co_await syncs.resize_and_sync(**file, size));
-    co_return true;
+    co_return whole;
 }
 
 }  // namespace ottla::storage

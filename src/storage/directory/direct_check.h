@@ -3,6 +3,7 @@
 // and nothing of the group was acknowledged before all were synced. In every earlier group they are durable.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "ottla/file.h"
@@ -12,12 +13,20 @@
 
 namespace ottla::storage {
 
+enum class DirectWriteState : uint8_t {
+    whole,
+    /// The file is too short, or a sector has only zeros, as if the write had not reached it.
+    torn,
+    /// Every sector was written, and yet the checksum differs. So the records may have been acknowledged.
+    corrupt,
+};
+
 /// Whether the segment at `path` has the bytes of the direct entry. If so, they are durable afterwards, since
 /// records that a start has served must not vanish in a power cut. If the file was removed, the write counts
 /// as whole, because it may have been acknowledged.
-Task<Result<bool>> verify_direct_write(DirectorySync& syncs,
-                                       std::string path,
-                                       JournalEntry entry,
-                                       TestFaults faults);
+Task<Result<DirectWriteState>> verify_direct_write(DirectorySync& syncs,
+                                                   std::string path,
+                                                   JournalEntry entry,
+                                                   TestFaults faults);
 
 }  // namespace ottla::storage

@@ -126,6 +126,15 @@ Task<Status> LogDirectory::replay_journals() {
     journals_ = ReplayedJournals(found);
     count_journals(found, restart_);
     if (!found.chains.empty()) {
+        CO_TRY(const auto corrupt, co_await recovery_->read(found.chains));
+        for (const std::string& segment : corrupt) {
+            warn(
+                fmt::format("the last write to {} is corrupt and is dropped, although its records "
+                            "may have been acknowledged",
+                            segment));
+        }
+        // Before the replay cuts those segments, which leaves no trace of the corruption.
+        if (!corrupt.empty()) CO_TRY_STATUS(co_await remove_incarnation());
         CO_TRY_STATUS(co_await recovery_->replay(std::move(found.chains), names));
     }
     CO_TRY(found_, co_await find_logs(ports_, state_, known_, *recovery_));

@@ -42,14 +42,18 @@ size_t Recovery::most_held(const StorageSettings& settings) {
     return std::max({settings.replay_bytes, unused, kLeastPending});
 }
 
+Task<Result<std::set<std::string>>> Recovery::read(std::vector<JournalChain>& chains) {
+    CO_TRY(const auto shared, co_await recover_shared_pieces(context_.syncs, chains));
+    for (JournalChain& chain : chains) {
+        CO_TRY_STATUS(co_await sync_newest_group(context_.syncs, chain));
+        CO_TRY_STATUS(co_await first_pass(chain, shared));
+    }
+    co_return std::move(corrupt_segments_);
+}
+
 Task<Status> Recovery::replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names) {
     DirectorySync& syncs = context_.syncs;
-    CO_TRY(const auto shared, co_await recover_shared_pieces(syncs, chains));
-    JournaledLogs journaled;
-    for (JournalChain& chain : chains) {
-        CO_TRY_STATUS(co_await sync_newest_group(syncs, chain));
-        CO_TRY_STATUS(co_await first_pass(chain, shared, journaled));
-    }
+    auto journaled = std::move(journaled_);
     for (const DirectoryEntry& entry : names) {
         if (entry.is_directory) context_.folders.insert(entry.name);
     }
@@ -89,9 +93,7 @@ bool Recovery::forget_one() {
     return !logs_.empty() || !replayed_.empty() || !context_.folders.empty();
 }
 
-Task<Status> Recovery::first_pass(JournalChain& chain,
-                                  std::span<const PendingPiece> shared,
-                                  JournaledLogs& logs) {
+Task<Status> Recovery::first_pass(JournalChain& chain, std::span<const PendingPiece> shared) {
     CO_TRY(const std::vector<PendingPiece> pending,
            co_await recover_pending_pieces(context_.syncs, chain, shared));
     const size_t committed = chain.groups.size();
@@ -101,20 +103,20 @@ Task<Status> Recovery::first_pass(JournalChain& chain,
     std::set<uint64_t> torn_logs;
     uint64_t ordinal = 0;
     GroupReader reader(context_.syncs.files(), chain);
-    for (size_t read = 0;; ++read) {
-        if (read == committed) CO_TRY_STATUS(append_pending_pieces(chain, pending, torn_logs));
+    for (size_t index = 0;; ++index) {
+        if (index == committed) CO_TRY_STATUS(append_pending_pieces(chain, pending, torn_logs));
         CO_TRY(const std::optional<Buffer> bytes, co_await reader.next());
         if (!bytes) break;
         const uint64_t group = reader.group().header.sequence;
-        const bool is_settled = read + 1 != committed || is_newest_durable;
+        const bool is_settled = index + 1 != committed || is_newest_durable;
         EntryCursor entries(bytes->span().subspan(kGroupHeaderBytes));
         for (;;) {
             CO_TRY(const auto entry, entries.next());
             if (!entry) break;
             const EntryPlace place{chain.journal_id, group, ordinal++, is_settled};
-            JournaledLog& log = logs[entry->instance];
+            JournaledLog& log = journaled_[entry->instance];
             if (entry->kind == EntryKind::direct && !is_settled) {
-                CO_TRY(const bool torn, co_await is_torn(log, *entry));
+                CO_TRY(const bool torn, co_await is_lost(log, *entry));
                 if (torn && !context_.faults.planted("drop-pending-of-torn-write"))
                     torn_logs.insert(entry->instance);
                 if (torn) log.leave_out(place.ordinal);
@@ -126,14 +128,15 @@ Task<Status> Recovery::first_pass(JournalChain& chain,
     co_return Status();
 }
 
-Task<Result<bool>> Recovery::is_torn(const JournaledLog& log, const JournalEntry& entry) {
+Task<Result<bool>> Recovery::is_lost(const JournaledLog& log, const JournalEntry& entry) {
     const std::string& folder = log.identity().folder;
     if (folder.empty() || context_.faults.planted("trust-torn-direct-write")) co_return false;
     const std::string path = join_path(join_path(context_.directory, folder),
                                        offset_file_name(entry.segment_base, kLogSuffix));
-    CO_TRY(const bool is_whole,
+    CO_TRY(const DirectWriteState state,
            co_await verify_direct_write(context_.syncs, path, entry, context_.faults));
-    co_return !is_whole;
+    if (state == DirectWriteState::corrupt) corrupt_segments_.insert(path);
+    co_return state != DirectWriteState::whole;
 }
 
 Task<Status> Recovery::second_pass(JournalChain& chain) {

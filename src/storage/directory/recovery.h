@@ -6,7 +6,7 @@
 //   plan          with the catalogues, for each log              replay_plan.h     pure
 //   second pass   the surviving bytes go to their segments       log_replay.h
 //
-// The bytes of a direct write are in their segment already. A direct write of the newest group that is torn
+// The bytes of a direct write are in their segment already. A direct write of the newest group that is torn or corrupt
 // (direct_check.h) is left out. The entries of early copies (journal/pending_replay.h) follow the newest group.
 //
 // Invariant: it tells nothing about a log before all that it has written is durable.
@@ -39,7 +39,9 @@ public:
     /// What it may keep of the journals in memory.
     [[nodiscard]] static size_t most_held(const StorageSettings& settings);
 
-    /// `names` of the directory. Afterwards the files of every log are as the journals say, and synced.
+    /// The first pass, which removes no record. It returns the segments whose last direct write is corrupt.
+    Task<Result<std::set<std::string>>> read(std::vector<JournalChain>& chains);
+    /// After read(), with the `names` of the directory. Afterwards the files of every log are as the journals say, and synced.
     Task<Status> replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names);
     /// Frees what it knows of one log; false if none is left. Freeing all at once is a long step.
     bool forget_one();
@@ -49,12 +51,8 @@ public:
     [[nodiscard]] const std::set<uint64_t>& gone() const { return gone_; }
 
 private:
-    using JournaledLogs = std::map<uint64_t, JournaledLog>;
-
-    Task<Status> first_pass(JournalChain& chain,
-                            std::span<const PendingPiece> shared,
-                            JournaledLogs& logs);
-    Task<Result<bool>> is_torn(const JournaledLog& log, const JournalEntry& entry);
+    Task<Status> first_pass(JournalChain& chain, std::span<const PendingPiece> shared);
+    Task<Result<bool>> is_lost(const JournaledLog& log, const JournalEntry& entry);
     Task<Status> second_pass(JournalChain& chain);
     Task<Status> flush_all();
     Task<Status> run_all(std::vector<LogReplay*> logs, Task<Status> (LogReplay::*step)());
@@ -64,6 +62,9 @@ private:
     const KnownLogs& known_;
     /// The logs hold slices of the journals until they write them, at most this many bytes.
     const size_t max_held_bytes_;
+    // From read() to replay().
+    std::map<uint64_t, JournaledLog> journaled_;
+    std::set<std::string> corrupt_segments_;
     std::map<uint64_t, LogReplay> logs_;
     std::map<TopicPartition, ReplayedLog> replayed_;
     std::set<uint64_t> gone_;

@@ -55,6 +55,12 @@ struct DirectWriting : StoreBench {
         log = find("topic");
         ASSERT_NE(log, nullptr);
     }
+    void write_incarnation() {
+        DirectorySync syncs(bench.ports().files, directory->served().sync_state);
+        ASSERT_TRUE(bench.run(syncs.replace_file(incarnation_path(), Buffer::copy_of("1"))));
+    }
+    bool has_incarnation() { return bench.disk().contents(incarnation_path()).has_value(); }
+    static std::string incarnation_path() { return join_path(kDirectory, kIncarnationFile); }
     uint64_t file_size() { return bench.disk().contents(segment_path()).value_or("").size(); }
 
     Log* log = nullptr;
@@ -142,6 +148,7 @@ TEST(DirectWrite, APowerCutAtAnyEventLeavesTheLastBatchWholeOrAbsent) {
     for (uint64_t seed = 1; seed <= 120; ++seed) {
         SCOPED_TRACE(seed);
         DirectWriting writing(seed);
+        writing.write_incarnation();
         writing.write_until_direct();
         const size_t acknowledged = writing.sent.size();
         writing.send();
@@ -154,6 +161,7 @@ TEST(DirectWrite, APowerCutAtAnyEventLeavesTheLastBatchWholeOrAbsent) {
         ASSERT_TRUE(found == writing.sent);
         EXPECT_EQ(writing.file_size(), writing.log->size_bytes());
         EXPECT_EQ(writing.damage_reports, 0);
+        EXPECT_TRUE(writing.has_incarnation());
         outcomes.insert(found.size() - acknowledged);
     }
     EXPECT_EQ(outcomes.size(), 2U);
@@ -183,8 +191,9 @@ TEST(DirectWrite, AWriteWhoseGroupIsMissingIsCutBecauseItWasAnnounced) {
 #endif
 }
 
-TEST(DirectWrite, AMismatchInTheLastGroupIsATornTail) {
+TEST(DirectWrite, ACorruptWriteOfTheLastGroupIsDroppedAndTheBrokerEpochWithIt) {
     DirectWriting writing;
+    writing.write_incarnation();
     writing.write_until_direct();
     writing.write_until_direct();
     const uint64_t inside_last = writing.log->size_bytes() - kLarge / 2;
@@ -194,6 +203,10 @@ TEST(DirectWrite, AMismatchInTheLastGroupIsATornTail) {
     writing.sent.pop_back();
     EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
     EXPECT_EQ(writing.damage_reports, 0);
+    EXPECT_FALSE(writing.has_incarnation());
+    const std::vector<std::string> warnings = writing.directory->take_warnings();
+    ASSERT_EQ(warnings.size(), 1U);
+    EXPECT_TRUE(warnings.front().contains(DirectWriting::segment_path()));
 }
 
 TEST(DirectWrite, AMismatchBeforeTheLastGroupIsDamageAndNothingIsCut) {
