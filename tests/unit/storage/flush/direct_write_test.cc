@@ -56,7 +56,7 @@ struct DirectWriting : StoreBench {
         ASSERT_NE(log, nullptr);
     }
     void write_incarnation() {
-        DirectorySync syncs(bench.ports().files, directory->served().sync_state);
+        DirectorySync syncs(ports().files, directory->served().sync_state);
         ASSERT_TRUE(bench.run(syncs.replace_file(incarnation_path(), Buffer::copy_of("1"))));
     }
     bool has_incarnation() { return bench.disk().contents(incarnation_path()).has_value(); }
