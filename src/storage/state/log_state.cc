@@ -411,6 +411,8 @@ void LogState::restart_behind_remote(Offset log_start,
     log_.producers = std::move(producers);
     add_segment(offset);
     journal_roll(offset);
+    // Retention may have rolled the old log just now, and its snapshot would come out of order.
+    effects_.forget_snapshots_above(kNoOffset);
     snapshots_.insert(offset);
     move_starts(log_start, offset);
 }

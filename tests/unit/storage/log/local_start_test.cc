@@ -130,6 +130,26 @@ TEST(LocalStart, APowerCutDuringARestartLeavesTheOldLogOrTheNewOne) {
     EXPECT_EQ(ends, (std::set{Offset{12}, Offset{100}}));
 }
 
+TEST(LocalStart, RetentionMayRollTheLogAtAnyTimeOfARestart) {
+    for (uint64_t events = 0; events < 400; events += 5) {
+        SCOPED_TRACE(events);
+        TieredBench test(events);
+        const RemoteState remote{Offset{0}, Offset{100}, test.find()->epochs(),
+                                 test.find()->producers().snapshot()};
+        std::optional<Status> done;
+        test.bench.runtime().spawn(keep_status(restart_behind_remote(*test.find(), remote), done));
+        test.bench.world.run_events(events);
+        ASSERT_TRUE(test.find()->roll());
+        test.run_for(std::chrono::minutes(1));
+        ASSERT_TRUE(done && *done);
+        test.clean_stop();
+        ASSERT_EQ(test.count_files("00000000000000000012."), 0U);
+        test.start();
+        ASSERT_EQ(test.find()->local_log_start(), Offset{100});
+        test.expect_open_transaction();
+    }
+}
+
 /// The clean stop leaves a snapshot at the log end, where the log then restarts without its remote part.
 TEST(LocalStart, APowerCutDuringARestartAtTheLogEndBringsNoProducerBack) {
     std::set<Offset> starts;
