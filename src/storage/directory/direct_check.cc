@@ -1,29 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/directory/direct_check.h"
 
-#include <algorithm>
-#include <span>
-
 #include "base/crc32c.h"
 #include "storage/load/folder_listing.h"
+#include "storage/segment/zero_sectors.h"
 
 namespace ottla::storage {
-namespace {
-
-/// `bytes` begin at `position` of their file, so the first and the last sector may be there only in part.
-bool has_sector_of_zeros(std::span<const std::byte> bytes, uint64_t position) {
-    constexpr size_t kSectorBytes = 512;
-    for (size_t size = kSectorBytes - position % kSectorBytes; !bytes.empty();
-         size = kSectorBytes) {
-        const auto sector = bytes.first(std::min(size, bytes.size()));
-        if (std::ranges::all_of(sector, [](std::byte one) { return one == std::byte{0}; }))
-            return true;
-        bytes = bytes.subspan(sector.size());
-    }
-    return false;
-}
-
-}  // namespace
 
 Task<Result<DirectWriteState>> verify_direct_write(DirectorySync& syncs,
                                                    std::string path,

@@ -11,6 +11,7 @@
 #include "base/endian.h"
 #include "ottla/check.h"
 #include "records/batch.h"
+#include "storage/segment/zero_sectors.h"
 
 namespace ottla::storage {
 
@@ -431,13 +432,7 @@ Buffer ProducerState::snapshot() const {
 }
 
 bool ProducerState::is_torn_snapshot(std::span<const std::byte> bytes) {
-    constexpr size_t kSectorBytes = 512;
-    if (bytes.size() < kSnapshotHeader) return true;
-    const auto is_zero = [](std::byte one) { return one == std::byte{0}; };
-    for (size_t at = 0; at < bytes.size(); at += kSectorBytes) {
-        const auto sector = bytes.subspan(at, std::min(kSectorBytes, bytes.size() - at));
-        if (std::ranges::all_of(sector, is_zero)) return true;
-    }
+    if (bytes.size() < kSnapshotHeader || has_sector_of_zeros(bytes, 0)) return true;
     const auto entries = bytes.subspan(kSnapshotHeader);
     const auto present = static_cast<int32_t>(entries.size() / kSnapshotEntry);
     if (load_be<int32_t>(bytes.data() + 6) <= present) return false;
