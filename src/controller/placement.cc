@@ -95,17 +95,6 @@ std::vector<BrokerId> followers(const std::vector<BrokerId>& turns,
     return order;
 }
 
-void add_replicas(const metadata::MetadataImage& image,
-                  std::span<const BrokerId> candidates,
-                  size_t wanted,
-                  std::vector<BrokerId>& replicas) {
-    while (replicas.size() < wanted) {
-        const BrokerId next = next_replica(image, candidates, replicas);
-        if (next == kNoBroker) return;
-        replicas.push_back(next);
-    }
-}
-
 }  // namespace
 
 BrokerId next_replica(const metadata::MetadataImage& image,
@@ -123,6 +112,17 @@ BrokerId next_replica(const metadata::MetadataImage& image,
         fewest = in_its_rack;
     }
     return best;
+}
+
+void add_replicas(const metadata::MetadataImage& image,
+                  std::span<const BrokerId> candidates,
+                  size_t wanted,
+                  std::vector<BrokerId>& replicas) {
+    while (replicas.size() < wanted) {
+        const BrokerId next = next_replica(image, candidates, replicas);
+        if (next == kNoBroker) return;
+        replicas.push_back(next);
+    }
 }
 
 Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& image,

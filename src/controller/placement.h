@@ -53,6 +53,11 @@ Result<NewPartition> assigned_partition(const metadata::MetadataImage& image,
 BrokerId next_replica(const metadata::MetadataImage& image,
                       std::span<const BrokerId> candidates,
                       std::span<const BrokerId> replicas);
+/// Appends the next replica until there are `wanted`, or no candidate is left.
+void add_replicas(const metadata::MetadataImage& image,
+                  std::span<const BrokerId> candidates,
+                  size_t wanted,
+                  std::vector<BrokerId>& replicas);
 /// What they have in common: each broker once, all of them registered.
 Result<std::vector<BrokerId>> check_replicas(const metadata::MetadataImage& image,
                                              const std::vector<int32_t>& brokers);

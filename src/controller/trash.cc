@@ -161,28 +161,30 @@ NewPartition place_on_copies(const MetadataImage& image,
     return placed;
 }
 
-/// Gives undeleted partitions new replicas in place of those whose brokers have left.
+/// Gives undeleted partitions new replicas in place of those whose brokers have left. As for a new
+/// topic, a broker that is down is chosen after the live ones, because the placement outlasts the outage.
 class Replacements {
 public:
     explicit Replacements(const MetadataImage& image) : image_(image) {
         for (const auto& [id, broker] : image.brokers) {
-            const bool is_retiring = is_cordoned(image, id);
-            if (is_retiring && broker->fenced) stopped_.insert(id);
-            if (!is_retiring && is_active(image, id)) candidates_.push_back(id);
+            if (!is_cordoned(image, id))
+                (is_active(image, id) ? live_ : down_).push_back(id);
+            else if (broker->fenced)
+                stopped_.insert(id);
         }
     }
 
     /// A broker that was emptied and stopped stays a replica only if no other can take its place.
     void fill(std::vector<BrokerId>& replicas, size_t replication_factor) {
-        if (candidates_.empty()) return;
+        std::vector<BrokerId> candidates;
+        for (std::vector<BrokerId>* const brokers : {&live_, &down_}) {
+            if (!brokers->empty()) std::ranges::rotate(*brokers, brokers->begin() + 1);
+            candidates.insert(candidates.end(), brokers->begin(), brokers->end());
+        }
+        if (candidates.empty()) return;
         std::vector<BrokerId> filled = replicas;
         std::erase_if(filled, [this](BrokerId one) { return stopped_.contains(one); });
-        std::ranges::rotate(candidates_, candidates_.begin() + 1);
-        while (filled.size() < replication_factor) {
-            const BrokerId next = next_replica(image_, candidates_, filled);
-            if (next == kNoBroker) break;
-            filled.push_back(next);
-        }
+        add_replicas(image_, candidates, replication_factor, filled);
         for (const BrokerId one : replicas) {
             if (stopped_.contains(one) && filled.size() < replication_factor) filled.push_back(one);
         }
@@ -191,7 +193,8 @@ public:
 
 private:
     const MetadataImage& image_;
-    std::vector<BrokerId> candidates_;
+    std::vector<BrokerId> live_;
+    std::vector<BrokerId> down_;
     std::set<BrokerId> stopped_;
 };
 

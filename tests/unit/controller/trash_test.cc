@@ -143,6 +143,17 @@ TEST_F(TrashTest, OtherBrokersTakeThePlaceOfThoseThatHaveLeft) {
     EXPECT_EQ(partition("u", 0).isr, std::vector{BrokerId{1}});
 }
 
+TEST_F(TrashTest, ABrokerThatIsDownTakesAPlaceThatNoLiveOneCan) {
+    apply(deletion("t"));
+    for (int32_t id = 4; id <= 6; ++id) join_with_trash(id);
+    for (const int32_t id : {2, 3, 4, 5})
+        apply(beat(id, controller.image().broker(BrokerId{id})->epoch.value(), true).records);
+    for (const int32_t id : {2, 3}) apply(controller.unregister_broker({.broker_id = id}).records);
+    ASSERT_EQ(undelete({{1, 5}}), ErrorCode::none);
+    EXPECT_EQ(partition("u", 0).replicas, (std::vector{BrokerId{1}, BrokerId{6}, BrokerId{5}}));
+    EXPECT_EQ(partition("u", 0).isr, std::vector{BrokerId{1}});
+}
+
 TEST_F(TrashTest, TheBalancerCountsOnlyTheCopiesThatBrokersStillHave) {
     apply(deletion("t"));
     balancer::Usage usage;
