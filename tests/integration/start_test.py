@@ -406,9 +406,41 @@ class Directories(unittest.TestCase):
             broker.wait_for_log(f"If {second}.dead was given up")
             broker.stop()
             closed = run(OTTLA, "storage", "close", first, second + ".dead", check=False)
-            self.assertIn(f"If {second}.dead was given up".encode(), closed.stderr)
+            self.assertIn(b"If one of them was given up", closed.stderr)
             broker.start()
             self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
+
+    def test_a_log_on_a_disk_that_was_given_up_is_neither_erased_nor_served(self):
+        for moves, new in [(True, b"new\n"), (True, b"new\n" * 5), (False, b"new\n")]:
+            with self.subTest(moves=moves, new=new), Broker() as broker:
+                first = broker.data
+                old, second = (os.path.join(broker.directory, name) for name in ("old", "second"))
+                broker.overrides = [f"log.dirs={first},{old}", f"cordoned.log.dirs={first}"]
+                broker.restart("stop")
+                cli(broker, "produce", "t", stdin=b"old\nold\n")
+                broker.stop()
+                os.rename(old, old + ".dead")
+                lost = re.search(r"ottla.lost.directories=\S{22}", self.refused(broker))[0]
+                broker.overrides = [lost] if moves else [lost, f"log.dirs={first},{second}"]
+                broker.start()
+                cli(broker, "produce", "t", stdin=new)
+                if moves:
+                    broker.overrides = [f"log.dirs={first},{second}"]
+                    broker.restart("stop")
+                    with contextlib.closing(Connection(broker.port)) as connection:
+                        target = {"path": second, "topics": [{"name": "t", "partitions": [0]}]}
+                        connection.succeed("AlterReplicaLogDirs", 1, {"dirs": [target]})
+                    broker.wait_for_log("has moved to")
+                broker.stop()
+                segment = pathlib.Path(old + ".dead", "t-0", f"{0:020}.log")
+                closed = run(OTTLA, "storage", "close", first, old + ".dead", second, check=False)
+                self.assertIn(b"exists in both", closed.stderr)
+                broker.overrides = [f"log.dirs={old}.dead,{first},{second}", f"metadata.log.dir={first}"]
+                broker.start()
+                self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, new)
+                broker.wait_for_log(f"If {old}.dead was given up" if moves else "exists in both")
+                broker.stop()
+                self.assertEqual(segment.read_bytes().count(b"old"), 2)
 
     def test_a_deleted_meta_properties_is_named(self):
         with Broker() as broker:

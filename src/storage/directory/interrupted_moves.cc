@@ -12,10 +12,14 @@
 #include "storage/directory/log_directory.h"
 #include "storage/directory/torn_copy.h"
 #include "storage/move/move_count.h"
+#include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/leader_epochs.h"
 
 namespace ottla::storage {
 namespace {
+
+constexpr uint64_t kMaxEpochFileBytes = 16ULL * 1024 * 1024;
 
 struct Place {
     LogDirectory* directory = nullptr;
@@ -40,20 +44,34 @@ Task<Result<ValidPrefix>> read_last_segment(FileSystem& files, std::string folde
     co_return ValidPrefix{.end = bases.empty() ? Offset{0} : *bases.begin()};
 }
 
+/// Whether the log in `folder` began a later leader epoch before the end of `other`, and so has other records there.
+Task<Result<bool>> diverges_from(FileSystem& files, std::string folder, ValidPrefix other) {
+    const auto text =
+        co_await read_file(files, join_path(folder, kLeaderEpochFile), kMaxEpochFileBytes);
+    if (!text && text.error().code == ErrorCode::not_found) co_return false;
+    if (!text) co_return std::unexpected(text.error());
+    const LeaderEpochs epochs = LeaderEpochs::parse(text->text()).value_or(LeaderEpochs());
+    co_return other.bytes > 0 && epochs.epoch_at(other.end - 1) > other.last_epoch;
+}
+
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
     return {ErrorCode::corrupt,
-            fmt::format("{} exists in both {} and {} after an interrupted move, and the current "
-                        "copy cannot be determined; keep the newer directory and move the other "
-                        "one away",
+            fmt::format("{} exists in both {} and {}, after an interrupted move or the return of "
+                        "a disk that was given up, and the current copy cannot be determined; "
+                        "keep the newer directory and move the other one away",
                         log_directory_name(name), one.directory->path(), other.directory->path())};
 }
 
-Error outdated(const TopicPartition& name, const Place& moved, const Place& newer) {
-    return {
-        ErrorCode::corrupt,
-        fmt::format("{0} exists in both {1} and {2}, which has newer records. If {1} was given "
-                    "up, empty it before you use it again",
-                    log_directory_name(name), moved.directory->path(), newer.directory->path())};
+/// `returned` is null if either of them may have been given up.
+Error outdated(const TopicPartition& name,
+               const Place& moved,
+               const Place& other,
+               const LogDirectory* returned) {
+    return {ErrorCode::corrupt,
+            fmt::format("{} exists in both {} and {}, which has records that the first lacks. If "
+                        "{} was given up, empty it before you use it again",
+                        log_directory_name(name), moved.directory->path(), other.directory->path(),
+                        returned != nullptr ? returned->path() : "one of them")};
 }
 
 }  // namespace
@@ -86,19 +104,27 @@ Task<Status> resolve_interrupted_moves(FileSystem& files,
             // Of another topic of that name: whoever knows the topics knows which one goes.
             if (all[i].topic_id != all[0].topic_id) continue;
             if (all[i].moves > all[0].moves) std::swap(all[0], all[i]);
+            const bool moved_returned = returned.contains(all[0].directory->path());
+            const bool other_returned = returned.contains(all[i].directory->path());
+            const LogDirectory* const suspect =
+                moved_returned == other_returned ? nullptr : all[moved_returned ? 0 : i].directory;
+            const auto refuse = [&](Error error) {
+                if (suspect != nullptr) use(suspect);
+                return std::unexpected(std::move(error));
+            };
             // A count of another generation proves nothing, but may be right: damaged sums begin a generation too.
-            if (all[i].moves == all[0].moves || !all[0].is_current) {
-                co_return std::unexpected(two_of(name, all[0], all[i]));
-            }
-            // Otherwise the source has more only if the log was truncated after its move.
-            if (returned.contains(all[0].directory->path())) {
+            if (all[i].moves == all[0].moves || !all[0].is_current)
+                co_return refuse(two_of(name, all[0], all[i]));
+            // Otherwise the source has other records only if the log was truncated after its move.
+            if (moved_returned || other_returned) {
                 use(all[i].directory);
                 CO_TRY(const ValidPrefix other, co_await read_last_segment(files, all[i].folder));
                 use(all[0].directory);
                 CO_TRY(const ValidPrefix moved, co_await read_last_segment(files, all[0].folder));
-                if (other.end > moved.end ||
+                CO_TRY(const bool diverges, co_await diverges_from(files, all[0].folder, other));
+                if (diverges || other.end > moved.end ||
                     (moved.bytes > 0 && other.last_epoch > moved.last_epoch))
-                    co_return std::unexpected(outdated(name, all[0], all[i]));
+                    co_return refuse(outdated(name, all[0], all[i], suspect));
             }
             finished.emplace_back(name, all[0].directory, all[i].directory);
         }

@@ -5,7 +5,7 @@
 // directories. Of two logs of one name and topic id the one that has moved more often
 // (storage/move/move_count.h) is the log; the other's records are all in it, and it is erased. Where that
 // cannot be told, because the marks do not count (Kafka has been here, and refuses such directories as well),
-// or because the other one has newer records (the disk of a moved log was given up, and has come back),
+// or because the other one has records that it lacks (the disk of either was given up, and has come back),
 // neither is touched, and the error names both. Errors: corrupt, io_error.
 #pragma once
 
@@ -24,7 +24,8 @@ class LogDirectory;
 
 /// After replay() of every directory, before any is served: each log is in one of them. Directories that have
 /// one that goes finish their recovery first.
-/// After an error of a disk, `*last_used` is its directory. `returned`: the paths that the node has last run without.
+/// `returned`: the paths that the node has last run without. After an error of a disk, `*last_used` is its directory. If
+/// a log exists twice and only one of its directories has returned, it is that one.
 Task<Status> resolve_interrupted_moves(FileSystem& files,
                                        std::vector<LogDirectory*> directories,
                                        const LogDirectory** last_used = nullptr,
