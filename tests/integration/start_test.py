@@ -411,8 +411,9 @@ class Directories(unittest.TestCase):
             self.assertEqual(cli(broker, "consume", "t", "--from-beginning", "--to-end").stdout, b"new\n")
 
     def test_a_log_on_a_disk_that_was_given_up_is_neither_erased_nor_served(self):
-        for moves, new in [(True, b"new\n"), (True, b"new\n" * 5), (False, b"new\n")]:
-            with self.subTest(moves=moves, new=new), Broker() as broker:
+        for moves, count, has_epochs in [(True, 1, True), (True, 5, True), (True, 5, False), (False, 1, True)]:
+            new = b"new\n" * count
+            with self.subTest(moves=moves, count=count, has_epochs=has_epochs), Broker() as broker:
                 first = broker.data
                 old, second = (os.path.join(broker.directory, name) for name in ("old", "second"))
                 broker.overrides = [f"log.dirs={first},{old}", f"cordoned.log.dirs={first}"]
@@ -432,6 +433,8 @@ class Directories(unittest.TestCase):
                         connection.succeed("AlterReplicaLogDirs", 1, {"dirs": [target]})
                     broker.wait_for_log("has moved to")
                 broker.stop()
+                if not has_epochs:
+                    os.remove(os.path.join(second, "t-0", "leader-epoch-checkpoint"))
                 segment = pathlib.Path(old + ".dead", "t-0", f"{0:020}.log")
                 closed = run(OTTLA, "storage", "close", first, old + ".dead", second, check=False)
                 self.assertIn(b"exists in both", closed.stderr)

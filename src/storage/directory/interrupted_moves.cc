@@ -45,13 +45,15 @@ Task<Result<ValidPrefix>> read_last_segment(FileSystem& files, std::string folde
 }
 
 /// Whether the log in `folder` began a later leader epoch before the end of `other`, and so has other records there.
+/// Without readable epochs it may have.
 Task<Result<bool>> diverges_from(FileSystem& files, std::string folder, ValidPrefix other) {
+    if (other.bytes == 0) co_return false;
     const auto text =
         co_await read_file(files, join_path(folder, kLeaderEpochFile), kMaxEpochFileBytes);
-    if (!text && text.error().code == ErrorCode::not_found) co_return false;
+    if (!text && text.error().code == ErrorCode::not_found) co_return true;
     if (!text) co_return std::unexpected(text.error());
-    const LeaderEpochs epochs = LeaderEpochs::parse(text->text()).value_or(LeaderEpochs());
-    co_return other.bytes > 0 && epochs.epoch_at(other.end - 1) > other.last_epoch;
+    const auto epochs = LeaderEpochs::parse(text->text());
+    co_return !epochs || epochs->epoch_at(other.end - 1) > other.last_epoch;
 }
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
@@ -68,8 +70,8 @@ Error outdated(const TopicPartition& name,
                const Place& other,
                const LogDirectory* returned) {
     return {ErrorCode::corrupt,
-            fmt::format("{} exists in both {} and {}, which has records that the first lacks. If "
-                        "{} was given up, empty it before you use it again",
+            fmt::format("{} exists in both {} and {}, which may have records that the first "
+                        "lacks. If {} was given up, empty it before you use it again",
                         log_directory_name(name), moved.directory->path(), other.directory->path(),
                         returned != nullptr ? returned->path() : "one of them")};
 }
