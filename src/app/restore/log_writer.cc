@@ -14,7 +14,6 @@ std::string LogWriter::epoch_file() const {
 }
 
 Task<Status> LogWriter::resume() {
-    constexpr uint64_t kMaxEpochFileBytes = 64U << 20U;
     CO_TRY(const auto entries, co_await files_.list(folder_));
     std::set<Offset> bases;
     for (const DirectoryEntry& entry : entries) {
@@ -25,7 +24,7 @@ Task<Status> LogWriter::resume() {
     const Offset last = *bases.rbegin();
     if (bases.size() > 1) {
         CO_TRY(const Buffer text,
-               co_await storage::read_file(files_, epoch_file(), kMaxEpochFileBytes));
+               co_await storage::read_file(files_, epoch_file(), storage::kMaxEpochFileBytes));
         CO_TRY(epochs_, storage::LeaderEpochs::parse(text.text()));
         epochs_.truncate_end(last);
         end_ = last;

@@ -19,8 +19,6 @@
 namespace ottla::storage {
 namespace {
 
-constexpr uint64_t kMaxEpochFileBytes = 16ULL * 1024 * 1024;
-
 struct Place {
     LogDirectory* directory = nullptr;
     Uuid topic_id;

@@ -29,7 +29,6 @@ bool looks_like_head(const BatchView& head, Offset start) {
            2;
 }
 
-constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
 constexpr uint64_t kMaxChecksumBytes = 16ULL * 1024 * 1024;
 
 /// `in_doubt`: the checkpoint file may be older than a truncation here, and describe what was cut. It says
@@ -404,7 +403,7 @@ Task<Result<EpochFile>> load_epochs(LoadingLog& log, const FoundLog& found) {
     log.epochs.set_certain(false);
     LeaderEpochs& epochs = log.epochs.loading();
     const std::string path = log.state.path_of(kLeaderEpochFile);
-    const auto text = co_await read_file(log.directory.files(), path, kMostEpochs);
+    const auto text = co_await read_file(log.directory.files(), path, kMaxEpochFileBytes);
     // No local batch has the epochs of the remote records, so they cannot be rebuilt.
     if (!text && text.error().code == ErrorCode::io_error && found.tiered_start)
         co_return std::unexpected(text.error());

@@ -8,6 +8,7 @@
 // pure
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,8 @@
 #include "ottla/types.h"
 
 namespace ottla::storage {
+
+inline constexpr uint64_t kMaxEpochFileBytes = 16ULL * 1024 * 1024;
 
 struct EpochStart {
     LeaderEpoch epoch;
