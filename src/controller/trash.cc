@@ -264,6 +264,21 @@ std::set<int32_t> add_unverified_copies(const Controller& controller,
     return unverified;
 }
 
+/// An undelete succeeds with fewer replicas, because the topic could expire before a broker is added.
+std::string missing_replicas_warning(std::span<const PartitionCopies> partitions,
+                                     std::span<const protocol::PartitionRecord> records) {
+    size_t count = 0;
+    for (size_t i = 0; i < records.size(); ++i) {
+        if (records[i].replicas.size() < partitions[i].before.replicas.size()) ++count;
+    }
+    if (count == 0) return {};
+    return fmt::format(
+        "{} of {} partition(s) have fewer replicas than before the deletion, because too few "
+        "brokers are registered and not cordoned. Add or uncordon a broker, and raise the "
+        "replication factor with `ottla topic reassign`.",
+        count, records.size());
+}
+
 /// The request for the topic's name and settings, which are checked like those of any new topic.
 protocol::CreateTopicsRequest plain_request(const TrashEntry& entry,
                                             const Undelete& wanted,
@@ -365,6 +380,7 @@ Result<Decision<protocol::CreateTopicsResponse>> decide_undelete(const Controlle
     result.replication_factor = static_cast<int16_t>(records.front().replicas.size());
     result.ottla_end_offsets = std::move(ends);
     result.ottla_incomplete = std::move(incomplete);
+    result.ottla_warning = missing_replicas_warning(partitions, records);
     return decision;
 }
 

@@ -244,6 +244,17 @@ class ThreeNodes(Case):
         cli(first, "topic", "elect-leaders")
         self.expect(away, wanted, "renamed")
 
+    def test_an_undelete_says_when_it_has_too_few_brokers_for_the_old_replicas(self):
+        wanted = fill(self.cluster)
+        first, _, gone = self.cluster.nodes
+        delete(first)
+        self.assertNotIn(b"fewer replicas", cli(first, "topic", "undelete", "orders").stderr)
+        delete(first)
+        gone.stop()
+        cli(first, "broker", "unregister", "3")
+        self.assertIn(b"3 of 3 partition(s) have fewer replicas", cli(first, "topic", "undelete", "orders").stderr)
+        self.expect(first, wanted)
+
     def test_a_copy_that_was_corrupted_in_the_trash_is_repaired(self):
         wanted = fill(self.cluster, 1)
         leader = self.cluster.nodes[ask(self.cluster, "topic", "describe", "orders")[0]["leader"] - 1]

@@ -123,6 +123,7 @@ public:
             notice("failed to abort the running transactions that wrote to it: " +
                    error_text(fenced.error()));
         CO_TRY(const auto result, co_await request(session, topic, /*validates_only=*/false));
+        if (!result.ottla_warning.empty()) notice(result.ottla_warning);
         CO_TRY_STATUS(co_await verify(session, result));
         notice(
             "committed offsets are not restored: set them with `ottla group reset-offsets`. "

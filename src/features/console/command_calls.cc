@@ -42,7 +42,10 @@ JsonTask undelete(UserClient& user, Uuid id, client::UndeleteOptions options) {
                       aborted.error().detail;
     }
     options.validates_only = false;
-    CO_TRY_STATUS(co_await client::undelete_topic(user.client(), topic, options, user.deadline()));
+    CO_TRY(const auto result,
+           co_await client::undelete_topic(user.client(), topic, options, user.deadline()));
+    if (!result.ottla_warning.empty())
+        warning.insert(0, result.ottla_warning + (warning.empty() ? "" : " "));
     co_return JsonWriter().open('{').key("warning").text(warning).close('}').take();
 }
 

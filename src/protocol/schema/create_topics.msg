@@ -49,3 +49,4 @@ response
       is_sensitive  bool
     ottla_end_offsets       [int64]                  v7+ tag 20000  # of an undeleted topic, by partition
     ottla_incomplete        [int32]                  v7+ tag 20001  # its partitions that may lack records
+    ottla_warning           string                   v7+ tag 20002  # for the user, about an undelete that succeeded
