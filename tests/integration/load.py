@@ -175,7 +175,10 @@ class Ledger:
 
 def read(wire, topic, partition):
     """All batches that a consumer gets."""
-    offset, end = wire.list_offset(topic, partition, -2)[1], wire.end_offset(topic, partition)
+    error, offset = wire.list_offset(topic, partition, -2)
+    if error != 0:
+        raise Problem(f"{topic}-{partition}: ListOffsets answers {error}")
+    end = wire.end_offset(topic, partition)
     while offset < end:
         error, _, data = wire.fetch(topic, partition, offset)
         if error != 0:

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from tests.integration import load
-from tests.support.harness import Broker
+from tests.support.harness import Broker, wait_until
 
 ROUNDS = 10
 LONGEST_SECONDS = 0.6
@@ -52,6 +52,10 @@ class Topics:
 
     def check(self, wire):
         """Then makes the doubtful one certain."""
+        # After a crash, a log stays closed until that of an earlier topic with its name has been set aside.
+        wait_until(lambda: all(wire.list_offset(name, partition, -1)[0] != NOT_LEADER
+                               for name in {*self.values, self.doubtful} - {None} for partition in (0, 1)),
+                   10, what="open logs")
         for name in sorted(self.gone - {self.doubtful}):
             if wire.list_offset(name, 0, -1)[0] != UNKNOWN_TOPIC:
                 raise load.Problem(f"{name} was deleted and is there")
