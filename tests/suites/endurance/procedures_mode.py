@@ -44,6 +44,18 @@ class ProceduresRun:
             if loop.done():
                 loop.result()
 
+    def wait_until_clients_know_the_nodes(self):
+        """librdkafka forgets a fenced broker. After a full stop it may know only the one that stopped last, and
+        would lose the cluster if the next procedure moved that one."""
+        owners = (self.writer, self.leader_ack_writer, self.transactor)
+        for client in [*(one.producer for one in owners if one.producer is not None), self.reader.consumer]:
+
+            def knows_all(client=client):
+                brokers = client.list_topics(clients.LEDGER, clients.TIMEOUT_SECONDS).brokers
+                return sorted(brokers) == [node.number for node in self.cluster.nodes]
+
+            wait_for(knows_all, "a client knows every node")
+
     def set_up(self):
         cluster = self.cluster
         for _ in range(FIRST_NODES):
@@ -76,6 +88,7 @@ class ProceduresRun:
                 getattr(self.procedures, name)(*arguments)
             self.cluster.wait_until_healthy()
             assert self.cluster.voters() == [node.number for node in self.cluster.nodes], self.cluster.voters()
+            self.wait_until_clients_know_the_nodes()
             self.contents.add()
             self.check_loops()
             self.say(f"  done in {time.monotonic() - began:.0f} s")
